@@ -86,7 +86,7 @@ static const char *const page_names[GROUPS] = {
 
 static void put_usage(const struct command *command)
 {
-    struct text usage = {0};
+    struct text usage = {};
 
     command_add_usage(command, &usage);
     printf("```\ngossip %s ", command->name);
@@ -115,7 +115,7 @@ static void put_verb(const struct command *command)
     for (; option && option->name; option++)
         put_option(option->name, option->value, option->text);
     if (command->json)
-        put_option("json", NULL, command_json_text(command));
+        put_option("json", nullptr, command_json_text(command));
     if (command->notes) {
         put_paragraphs(command->notes);
         putchar('\n');
@@ -252,7 +252,7 @@ static void put_markdown(const char *text)
 /* A topic of terms: each has two blanks after it, and its further lines are indented deeper. */
 static void put_markdown_terms(const char *text)
 {
-    enum { TERM_INDENT_MAX = 3 };
+    constexpr int TERM_INDENT_MAX = 3;
 
     for (; *text; text++) {
         size_t indent = strspn(text, " ");
@@ -318,7 +318,7 @@ static void put_markdown_verb(const struct command *command)
         put_markdown_option(option->name, option->value, first == command ? option->text : link);
     }
     if (command->json)
-        put_markdown_option("json", NULL, command_json_text(command));
+        put_markdown_option("json", nullptr, command_json_text(command));
     if (command->options || command->json)
         putchar('\n');
     if (command->notes)
@@ -348,7 +348,7 @@ static bool put_help_of(const char *heading)
 /* Help reaches to the next section, or to a line <!--more-->, after which people write. */
 static bool renew_page(void)
 {
-    char *line = NULL;
+    char *line = nullptr;
     size_t capacity = 0;
     bool is_help = false;
 
@@ -713,7 +713,7 @@ static void put_fish(void)
 
 static int put_openapi(void)
 {
-    struct text text = {0};
+    struct text text = {};
 
     api_describe(&text);
     return (int)output_print(&text);

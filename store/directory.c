@@ -31,15 +31,13 @@
 #define FS_IOC_SETFLAGS   ((unsigned)_IOW('f', 2, long))
 #define FS_NOCOW_FL       0x00800000
 
-enum {
-    ADDRESSES_OF_NAME_MAX = 16,
-    /* For a name server's answer about a way to the inviter. After that time we begin with no
-       further name. */
-    WAY_PATIENCE_MS = 1000,
-    /* The structs ended here when this call was new. */
-    OPTIONS_LEAST = offsetof(struct gossip_directory_options, node) + sizeof(void *),
-    NODE_OPTIONS_LEAST = offsetof(struct gossip_options, table) + sizeof(void *),
-};
+constexpr int ADDRESSES_OF_NAME_MAX = 16;
+/* For a name server's answer about a way to the inviter. After that time we begin with no
+   further name. */
+constexpr int WAY_PATIENCE_MS = 1000;
+/* The structs ended here when this call was new. */
+constexpr int OPTIONS_LEAST = offsetof(struct gossip_directory_options, node) + sizeof(void *);
+constexpr int NODE_OPTIONS_LEAST = offsetof(struct gossip_options, table) + sizeof(void *);
 
 struct gossip_directory {
     struct file_system_owned files;
@@ -200,18 +198,19 @@ static int find_peer(void *context, const struct gossip_record *record)
     if (record->kind != GOSSIP_RECORD_PEER)
         return 0;
     gossip_address_to_text(&record->as.peer.address, text);
-    return context == NULL || strcmp(text, *(const char **)context) == 0;
+    return context == nullptr || strcmp(text, *(const char **)context) == 0;
 }
 
 /* gossip_create() reports a store that cannot be loaded. */
 bool directory_has_met(struct gossip_store *store)
 {
-    return store->ops->load(store, find_peer, NULL) != 0;
+    return store->ops->load(store, find_peer, nullptr) != 0;
 }
 
 static bool is_name(const char *text)
 {
-    return text[0] != '[' && text[strspn(text, "0123456789.")] != ':' && strchr(text, ':') != NULL;
+    return text[0] != '[' && text[strspn(text, "0123456789.")] != ':' &&
+           strchr(text, ':') != nullptr;
 }
 
 bool directory_needs_inviter(const char *text, struct gossip_store *store)
@@ -248,7 +247,7 @@ int directory_start(const char *path, struct gossip_options options, struct comp
     int error = ret_saver ? gossip_saver_open(path, ret_saver) : GOSSIP_OK;
 
     options.size = sizeof(options);
-    if (options.time == NULL)
+    if (options.time == nullptr)
         options.time = gossip_system_time();
     if (ret_saver && error == GOSSIP_OK)
         options.saver = *ret_saver;
@@ -272,24 +271,24 @@ static const char *read_options(struct opening *opening,
     struct gossip_directory_options *options = &opening->options;
     struct gossip_options *node = &opening->node;
 
-    if (opening->path == NULL)
+    if (opening->path == nullptr)
         return "path is NULL; name the directory of a node";
-    if (given != NULL && !options_read(options, sizeof(*options), OPTIONS_LEAST, given))
+    if (given != nullptr && !options_read(options, sizeof(*options), OPTIONS_LEAST, given))
         return "options.size does not fit; set it to sizeof, or use a newer library";
-    if (options->node != NULL &&
+    if (options->node != nullptr &&
         !options_read(node, sizeof(*node), NODE_OPTIONS_LEAST, options->node))
         return "options.node->size does not fit; set it to sizeof, or use a newer library";
-    if (node->store != NULL || node->table != NULL || node->transport != NULL ||
-        node->identity != NULL || node->joins != NULL || node->join_count > 0)
+    if (node->store != nullptr || node->table != nullptr || node->transport != nullptr ||
+        node->identity != nullptr || node->joins != nullptr || node->join_count > 0)
         return "options.node has a store, table, transport, identity or joins; leave them at zero, "
                "or call gossip_create()";
-    if (options->join_count > 0 && options->listen == NULL)
+    if (options->join_count > 0 && options->listen == nullptr)
         return "a node without a network cannot join others; set options.listen";
     for (size_t i = 0; i < options->join_count; i++) {
-        if (options->joins == NULL || options->joins[i] == NULL)
+        if (options->joins == nullptr || options->joins[i] == nullptr)
             return "options.joins has fewer texts than options.join_count says";
     }
-    return NULL;
+    return nullptr;
 }
 
 static int read_identity(struct opening *opening, struct gossip_directory *directory)
@@ -318,7 +317,7 @@ static int lock_out_node(struct opening *opening, struct gossip_directory *direc
     struct explanation explanation = {""};
     int error;
 
-    if (path == NULL)
+    if (path == nullptr)
         return GOSSIP_ERR_NOMEM;
     error = files->ops->lock(files, path, opening->path, &directory->lock, &explanation);
     free(path);
@@ -351,7 +350,7 @@ static int open_store(struct opening *opening, struct gossip_directory *director
         return directory_open_store(files, opening->path, DIRECTORY_STORE, GOSSIP_SQLITE_OPEN,
                                     &opening->complaint, &directory->store);
     path = file_beside(opening->path, "/" DIRECTORY_CLOCK);
-    error = path == NULL ? GOSSIP_ERR_NOMEM : open_clock(opening, directory, path);
+    error = path == nullptr ? GOSSIP_ERR_NOMEM : open_clock(opening, directory, path);
     free(path);
     return error == GOSSIP_ERR_NOMEM ? no_memory(opening->path, &opening->complaint) : error;
 }
@@ -360,7 +359,7 @@ static int open_store(struct opening *opening, struct gossip_directory *director
  * options ask only for the likelier form. */
 static unsigned long first_form_only(const char *text, unsigned long options)
 {
-    if (memchr(text, '.', strcspn(text, ":")) != NULL)
+    if (memchr(text, '.', strcspn(text, ":")) != nullptr)
         return options & ~(unsigned long)(RES_DNSRCH | RES_DEFNAMES);
 #ifdef RES_NOTLDQUERY
     options |= RES_NOTLDQUERY;
@@ -396,12 +395,12 @@ static int resolve_briefly(struct opening *opening, const char *text,
     _res.retrans = (int)patience_ms / 1000;
     _res.retry = 1;
     _res.options = first_form_only(text, options);
-    count = gossip_udp_resolve(text, ret_addresses, ADDRESSES_OF_NAME_MAX, NULL, 0);
+    count = gossip_udp_resolve(text, ret_addresses, ADDRESSES_OF_NAME_MAX, nullptr, 0);
     _res.options = options;
     /* If that took less than the time of all servers, one of them has answered. */
     if (count <= 0 && time->ops->monotonic_ms(time) - begun_ms + WAY_PATIENCE_MS / 10 <
                           most((uint64_t)_res.nscount, 1) * patience_ms)
-        count = gossip_udp_resolve(text, ret_addresses, ADDRESSES_OF_NAME_MAX, NULL, 0);
+        count = gossip_udp_resolve(text, ret_addresses, ADDRESSES_OF_NAME_MAX, nullptr, 0);
     _res.retrans = seconds;
     _res.retry = attempts;
     return count;
@@ -433,7 +432,7 @@ static int find_ways(struct opening *opening)
     const struct inviter_file *file = &opening->inviter;
 
     opening->ways = calloc(file->count + 1, ADDRESSES_OF_NAME_MAX * sizeof(*opening->ways));
-    if (opening->ways == NULL)
+    if (opening->ways == nullptr)
         return no_memory(opening->path, &opening->complaint);
     for (size_t i = 0; i < file->count; i++) {
         struct gossip_address *found = opening->ways + opening->way_count;
@@ -441,7 +440,7 @@ static int find_ways(struct opening *opening)
 
         /* A name on top is a join, and has been looked up as that. */
         if (!is_name(file->ways[i]))
-            count = gossip_udp_resolve(file->ways[i], found, ADDRESSES_OF_NAME_MAX, NULL, 0);
+            count = gossip_udp_resolve(file->ways[i], found, ADDRESSES_OF_NAME_MAX, nullptr, 0);
         else if (i > 0 || opening->options.join_count > 0)
             count = resolve_briefly(opening, file->ways[i], found);
         if (count > 0)
@@ -460,7 +459,7 @@ static int open_network(struct opening *opening, struct gossip_directory *direct
 
     opening->joins =
         calloc(options->join_count + 1, ADDRESSES_OF_NAME_MAX * sizeof(*opening->joins));
-    if (opening->joins == NULL)
+    if (opening->joins == nullptr)
         return no_memory(opening->path, &opening->complaint);
     for (size_t i = 0; i < options->join_count; i++) {
         int count = gossip_udp_resolve(options->joins[i], opening->joins + opening->node.join_count,
@@ -490,7 +489,8 @@ static int create_node(struct opening *opening, struct gossip_directory *directo
     node->identity = directory->identity;
     node->joins = opening->joins;
     return directory_start(opening->path, *node, &opening->complaint,
-                           node->saver == NULL ? &directory->saver : NULL, &directory->gossip);
+                           node->saver == nullptr ? &directory->saver : nullptr,
+                           &directory->gossip);
 }
 
 static int open_all(struct opening *opening, struct gossip_directory **ret_directory)
@@ -498,18 +498,18 @@ static int open_all(struct opening *opening, struct gossip_directory **ret_direc
     struct gossip_directory *directory = calloc(1, sizeof(*directory));
     int error;
 
-    if (directory == NULL)
+    if (directory == nullptr)
         return no_memory(opening->path, &opening->complaint);
     directory->lock = -1;
     error = read_identity(opening, directory);
     if (error == GOSSIP_OK)
         error = open_store(opening, directory);
-    if (error == GOSSIP_OK && opening->options.listen != NULL)
+    if (error == GOSSIP_OK && opening->options.listen != nullptr)
         error = open_network(opening, directory);
     if (error == GOSSIP_OK)
         error = create_node(opening, directory);
     if (error == GOSSIP_OK && opening->way_count > 0 &&
-        ways_set(directory->gossip, opening->inviter.has_key ? opening->inviter.key : NULL,
+        ways_set(directory->gossip, opening->inviter.has_key ? opening->inviter.key : nullptr,
                  opening->ways, opening->way_count) < 0)
         error = no_memory(opening->path, &opening->complaint);
     free(opening->joins);
@@ -531,12 +531,12 @@ int gossip_directory_open(const char *path, const struct gossip_directory_option
     struct explanation line;
     int error;
 
-    if (fault != NULL)
+    if (fault != nullptr)
         error = complaint_set(&opening.complaint, GOSSIP_ERR_INVALID, "gossip_directory_open(): %s",
                               fault);
     else
         error = open_all(&opening, ret_directory);
-    if (error < 0 && ret_explanation != NULL) {
+    if (error < 0 && ret_explanation != nullptr) {
         explanation_set(&line, "%s", opening.complaint.text); /* A path may contain line ends. */
         snprintf(ret_explanation, size, "%s", line.text);
     }
@@ -546,7 +546,7 @@ int gossip_directory_open(const char *path, const struct gossip_directory_option
 /* Gives up the locks last. The next process that gets them finds the port free too. */
 void gossip_directory_close(struct gossip_directory *directory)
 {
-    if (directory == NULL)
+    if (directory == nullptr)
         return;
     gossip_destroy(directory->gossip);
     gossip_saver_close(directory->saver);

@@ -9,7 +9,8 @@
 #include "store/base/node_files.h"
 
 /* All addresses of an invitation fit. */
-enum { INVITER_FILE_SIZE = 1024, INVITER_WAYS_MAX = 128 };
+constexpr int INVITER_FILE_SIZE = 1024;
+constexpr int INVITER_WAYS_MAX = 128;
 
 struct inviter_file {
     const char *ways[INVITER_WAYS_MAX]; /* HOST:PORT; they point into text. */

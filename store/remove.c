@@ -15,7 +15,7 @@ int gossip_store_remove(const char *path, char *ret_explanation, size_t size)
     int error = file_store_is_at(files, path, &is_file_store, &explanation);
 
     if (error < 0) {
-        if (ret_explanation != NULL && size > 0)
+        if (ret_explanation != nullptr && size > 0)
             snprintf(ret_explanation, size, "%s",
                      error == GOSSIP_ERR_NOMEM ? "out of memory" : explanation.text);
         return error;

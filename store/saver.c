@@ -17,7 +17,7 @@
 #include "store/base/files.h"
 #include "store/base/node_files.h"
 
-enum { NAME_SIZE = 64 };
+constexpr int NAME_SIZE = 64;
 
 struct file_saver {
     struct gossip_saver base;
@@ -38,12 +38,12 @@ static int begin(struct file_saver *saver)
     if (descriptor < 0)
         return file_error(errno);
     saver->file = fdopen(descriptor, "w");
-    if (saver->file == NULL) {
+    if (saver->file == nullptr) {
         close(descriptor);
         return GOSSIP_ERR_NOMEM;
     }
     /* The exit() of a child of fork() would write a buffer a second time. */
-    setvbuf(saver->file, NULL, _IONBF, 0);
+    setvbuf(saver->file, nullptr, _IONBF, 0);
     saver->process = getpid();
     return GOSSIP_OK;
 }
@@ -51,7 +51,7 @@ static int begin(struct file_saver *saver)
 static int saver_write(struct gossip_saver *base, const uint8_t *bytes, size_t size)
 {
     struct file_saver *saver = (struct file_saver *)base;
-    int error = saver->file == NULL ? begin(saver) : GOSSIP_OK;
+    int error = saver->file == nullptr ? begin(saver) : GOSSIP_OK;
 
     return error < 0 || fwrite(bytes, 1, size, saver->file) == size ? error : file_error(errno);
 }
@@ -59,7 +59,7 @@ static int saver_write(struct gossip_saver *base, const uint8_t *bytes, size_t s
 /* A restored machine may show a time again, so the name must not be taken. */
 static void choose_path(struct file_saver *saver)
 {
-    time_t now = time(NULL);
+    time_t now = time(nullptr);
 
     do {
         char name[NAME_SIZE];
@@ -81,7 +81,7 @@ static int saver_finish(struct gossip_saver *base, const char **ret_name)
     if (fsync(fileno(saver->file)) < 0 || rename(saver->part, saver->path) < 0)
         return file_error(errno);
     fclose(saver->file);
-    saver->file = NULL;
+    saver->file = nullptr;
     *ret_name = saver->path;
     return files->ops->sync_directory(files, saver->path, &ignored);
 }
@@ -90,10 +90,10 @@ static void saver_discard(struct gossip_saver *base)
 {
     struct file_saver *saver = (struct file_saver *)base;
 
-    if (saver->file == NULL)
+    if (saver->file == nullptr)
         return;
     fclose(saver->file);
-    saver->file = NULL;
+    saver->file = nullptr;
     if (saver->process == getpid())
         unlink(saver->part);
 }
@@ -127,11 +127,11 @@ static int saver_measure(struct gossip_saver *base, uint64_t *ret_bytes)
     struct stat status;
     bool is_own;
 
-    if (entries == NULL)
+    if (entries == nullptr)
         return file_error(errno);
     is_own = fstatat(dirfd(entries), DIRECTORY_KEY, &status, 0) == 0;
     *ret_bytes = 0;
-    while ((entry = readdir(entries)) != NULL) {
+    while ((entry = readdir(entries)) != nullptr) {
         if ((is_own ? !is_of_store(entry->d_name) && !is_set_aside(entry->d_name)
                     : strstr(entry->d_name, "before-floor") == entry->d_name) &&
             fstatat(dirfd(entries), entry->d_name, &status, AT_SYMLINK_NOFOLLOW) == 0)
@@ -147,16 +147,16 @@ int gossip_saver_open(const char *directory, struct gossip_saver **ret_saver)
                                                 saver_discard, saver_measure};
     char *whole = file_anchor(file_system_real(), directory);
     struct file_saver *saver =
-        whole == NULL ? NULL : calloc(1, sizeof(*saver) + strlen(whole) + NAME_SIZE);
+        whole == nullptr ? nullptr : calloc(1, sizeof(*saver) + strlen(whole) + NAME_SIZE);
 
-    if (saver == NULL) {
+    if (saver == nullptr) {
         free(whole);
         return GOSSIP_ERR_NOMEM;
     }
     saver->base.ops = &ops;
     saver->directory = whole;
     saver->part = file_beside(whole, "/before-floor.part");
-    if (saver->part == NULL) {
+    if (saver->part == nullptr) {
         gossip_saver_close(&saver->base);
         return GOSSIP_ERR_NOMEM;
     }
@@ -168,7 +168,7 @@ void gossip_saver_close(struct gossip_saver *base)
 {
     struct file_saver *saver = (struct file_saver *)base;
 
-    if (saver == NULL)
+    if (saver == nullptr)
         return;
     saver_discard(base);
     free(saver->directory);

@@ -9,10 +9,8 @@
 #include "gossip/base/hex.h"
 #include "gossip/gossip.h"
 
-enum {
-    MS_PER_SECOND = 1000,
-    NS_PER_MS = 1000000,
-};
+constexpr int MS_PER_SECOND = 1000;
+constexpr int NS_PER_MS = 1000000;
 
 static uint64_t to_ms(const struct timespec *time)
 {
@@ -87,11 +85,11 @@ void gossip_system_boot(uint8_t ret_id[GOSSIP_BOOT_ID_SIZE])
     char digits[2 * GOSSIP_BOOT_ID_SIZE];
     size_t count = 0;
 
-    for (int c; file != NULL && count < sizeof(digits) && (c = getc(file)) != EOF;) {
+    for (int c; file != nullptr && count < sizeof(digits) && (c = getc(file)) != EOF;) {
         if (c != '-')
             digits[count++] = (char)c;
     }
-    if (file != NULL)
+    if (file != nullptr)
         fclose(file);
     if (count < sizeof(digits) || !hex_read(digits, GOSSIP_BOOT_ID_SIZE, ret_id))
         memset(ret_id, 0, GOSSIP_BOOT_ID_SIZE);

@@ -20,6 +20,6 @@ void explain(struct explanation *ret_explanation, const char *format, ...)
 
 void explanation_copy(const struct explanation *explanation, char *ret_text, size_t size)
 {
-    if (ret_text != NULL && size > 0)
+    if (ret_text != nullptr && size > 0)
         snprintf(ret_text, size, "%s", explanation->text);
 }

@@ -6,7 +6,7 @@
 
 #include <stddef.h>
 
-enum { EXPLANATION_MAX = 320 }; /* Longer text is cut off. */
+constexpr int EXPLANATION_MAX = 320; /* Longer text is cut off. */
 
 struct explanation {
     char text[EXPLANATION_MAX];

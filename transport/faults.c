@@ -14,7 +14,8 @@
 #include "transport/address.h"
 #include "transport/virtual_flights.h"
 
-enum { BATCH_MAX = 64, CHANCES = 1000000 };
+constexpr int BATCH_MAX = 64;
+constexpr int CHANCES = 1000000;
 
 /* The sender of each outgoing datagram, and the receiver of each incoming one. */
 static const struct gossip_address nobody;
@@ -124,7 +125,7 @@ static const struct fault *find(const struct faults_transport *faults,
         if ((is_out ? fault->is_out : fault->is_in) && is_peer(fault, &faults->targets[i], peer))
             return fault;
     }
-    return NULL;
+    return nullptr;
 }
 
 static bool happens(struct faults_transport *faults, uint32_t ppm)
@@ -137,7 +138,7 @@ static void set_timer(struct faults_transport *faults)
 {
     uint64_t due_ms = sky_due(&faults->sky);
     uint64_t time_ms = now_ms(faults);
-    struct itimerspec timer = {0};
+    struct itimerspec timer = {};
     int result;
 
     if (due_ms != UINT64_MAX && due_ms <= time_ms) {
@@ -146,7 +147,7 @@ static void set_timer(struct faults_transport *faults)
         timer.it_value.tv_sec = (time_t)((due_ms - time_ms) / 1000);
         timer.it_value.tv_nsec = (long)((due_ms - time_ms) % 1000) * 1000000;
     }
-    result = timerfd_settime(faults->timer, 0, &timer, NULL);
+    result = timerfd_settime(faults->timer, 0, &timer, nullptr);
     assert(result == 0); /* Fails only for invalid arguments. */
     (void)result;
 }
@@ -155,13 +156,13 @@ static void depart(struct faults_transport *faults, const struct fault *fault,
                    const struct gossip_datagram *datagram, bool is_out)
 {
     uint64_t delay_ms = fault->latency_ms;
-    struct flight *flight = NULL;
+    struct flight *flight = nullptr;
 
     if (fault->jitter_ms > 0)
         delay_ms += random_below(&faults->random, (uint64_t)fault->jitter_ms + 1);
     if (faults->sky.count < FAULTS_ON_THEIR_WAY)
         flight = sky_get(&faults->sky);
-    if (flight == NULL) {
+    if (flight == nullptr) {
         faults->stats.overflowed++;
         return;
     }
@@ -183,7 +184,7 @@ static bool passes(struct faults_transport *faults, const struct gossip_datagram
     const struct fault *fault = find(faults, &datagram->address, is_out);
     bool is_late;
 
-    if (fault == NULL)
+    if (fault == nullptr)
         return true;
     if (fault->is_cut) {
         faults->stats.cut++;
@@ -221,7 +222,7 @@ static size_t arrive(struct faults_transport *faults, struct gossip_datagram *re
                                            flight->size};
         const struct fault *fault = find(faults, &datagram.address, is_out(flight));
 
-        if (fault != NULL && fault->is_cut) {
+        if (fault != nullptr && fault->is_cut) {
             faults->stats.cut++;
             sky_put(&faults->sky, flight);
         } else if (is_out(flight)) {
@@ -361,7 +362,7 @@ int faults_open(struct gossip_transport *inner, struct gossip_time *time,
     uint8_t seed[32];
     int error;
 
-    if (faults == NULL)
+    if (faults == nullptr)
         return GOSSIP_ERR_NOMEM;
     faults->base.ops = &faults_ops;
     faults->inner = inner;
@@ -382,7 +383,7 @@ int faults_open(struct gossip_transport *inner, struct gossip_time *time,
 void faults_set(struct gossip_transport *transport, const struct fault *given, size_t count)
 {
     struct faults_transport *faults = faults_of(transport);
-    struct target targets[FAULTS_MAX] = {0};
+    struct target targets[FAULTS_MAX] = {};
 
     assert(count <= FAULTS_MAX);
     for (size_t i = 0; i < count; i++)

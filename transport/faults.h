@@ -9,13 +9,9 @@
 #include "gossip/gossip.h"
 #include "gossip/transport.h"
 
-#include <stdbool.h>
-
-enum {
-    FAULTS_MAX = 256,           /* Faults of one transport. */
-    FAULTS_ON_THEIR_WAY = 4096, /* Delayed datagrams at a time: 5 MiB. More are lost. */
-    FAULTS_TIME_MAX_MS = 60000,
-};
+constexpr int FAULTS_MAX = 256;           /* Faults of one transport. */
+constexpr int FAULTS_ON_THEIR_WAY = 4096; /* Delayed datagrams at a time: 5 MiB. More are lost. */
+constexpr int FAULTS_TIME_MAX_MS = 60000;
 
 /* What happens to datagrams of a peer, or of all peers. Chance decides for each datagram alone.
  * Chances are in millionths. */

@@ -1,7 +1,6 @@
 #include "transport/lookup.h"
 
 #include <errno.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -61,7 +60,7 @@ static size_t collect(const struct addrinfo *answers, uint16_t port,
 {
     size_t count = 0;
 
-    for (const struct addrinfo *answer = answers; answer != NULL; answer = answer->ai_next) {
+    for (const struct addrinfo *answer = answers; answer != nullptr; answer = answer->ai_next) {
         union socket_address socket_address;
         struct gossip_address address;
 
@@ -84,22 +83,22 @@ static int lookup_name(const struct transport_system *system, const struct addre
     /* No AI_ADDRCONFIG: it would hide ::1 on a machine that has only the loopback interface. */
     static const struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_DGRAM};
     static const struct addrinfo of_ipv4 = {.ai_family = AF_INET, .ai_socktype = SOCK_DGRAM};
-    struct addrinfo *answers = NULL;
+    struct addrinfo *answers = nullptr;
     struct gossip_address *addresses;
     size_t capacity = 0;
     size_t count;
-    int result = system->look_up(parts->name, NULL, &hints, &answers);
+    int result = system->look_up(parts->name, nullptr, &hints, &answers);
 
     /* musl fails if the question for one family fails. A router without an uplink may answer only
      * the one for IPv4. glibc returns what it got, so asking again would only double the wait. */
     if (system->fails_for_one_family && (result == EAI_AGAIN || result == EAI_FAIL))
-        result = system->look_up(parts->name, NULL, &of_ipv4, &answers);
+        result = system->look_up(parts->name, nullptr, &of_ipv4, &answers);
     if (result != 0)
         return explain_resolver(parts->name, result, explanation);
-    for (const struct addrinfo *answer = answers; answer != NULL; answer = answer->ai_next)
+    for (const struct addrinfo *answer = answers; answer != nullptr; answer = answer->ai_next)
         capacity++;
     addresses = calloc(capacity + 1, sizeof(*addresses));
-    if (addresses == NULL) {
+    if (addresses == nullptr) {
         system->free_answers(answers);
         return explain_resolver(parts->name, EAI_MEMORY, explanation);
     }
@@ -124,10 +123,10 @@ static int lookup_known(const struct address_parts *parts, struct explanation *e
                         struct gossip_address **ret_addresses, size_t *ret_count)
 {
     static const uint8_t everywhere_ipv4[16] = {[10] = 0xff, [11] = 0xff};
-    static const uint8_t everywhere_ipv6[16] = {0};
+    static const uint8_t everywhere_ipv6[16] = {};
     struct gossip_address *addresses = calloc(2, sizeof(*addresses));
 
-    if (addresses == NULL) {
+    if (addresses == nullptr) {
         explain(explanation, "out of memory");
         return GOSSIP_ERR_NOMEM;
     }
@@ -157,7 +156,7 @@ static const char *objection(const struct address_parts *parts, enum lookup_purp
         return "the host is missing, as in 127.0.0.1:7001";
     if (purpose == LOOKUP_TO_SEND && parts->port == 0)
         return "nobody can be reached at port 0; give the port that the node listens on";
-    return NULL;
+    return nullptr;
 }
 
 int lookup(const struct transport_system *system, const char *text, enum lookup_purpose purpose,
@@ -169,7 +168,7 @@ int lookup(const struct transport_system *system, const char *text, enum lookup_
 
     if (address_parse(text, &parts, &reason) == GOSSIP_OK)
         reason = objection(&parts, purpose);
-    if (reason != NULL) {
+    if (reason != nullptr) {
         explain(explanation, "\"%.100s\" is no address to use: %s", text, reason);
         return GOSSIP_ERR_INVALID;
     }

@@ -6,23 +6,21 @@
 #include "gossip/format/datagram.h"
 #include "transport/address.h"
 
-enum {
-    GREETED_MAX = 1024, /* As many addresses as a node greets. */
-    /* The first try comes after so long without an answer. The next ones come after half of that
-     * time, and at least so often. */
-    FIRST_TRY_MS = 10000,
-    TRY_PAUSE_MOST_MS = 30000,
-    TRY_MS = 8000, /* The answer to a try may take this long. */
-    /* A node greets a lost member more often than this for hours, but never one that others hear.
-     */
-    SEEKING_MS = 45000,
-    RARE_TRY_EVERY = 4,
-    /* The usual port gets so many datagrams, and so many periods or round trips. */
-    CHANCES = 3,
-    PERIOD_MS = 1000,
-    FORGOTTEN_MS = 150000, /* Linux forgets a flow after 120 s. */
-    UNUSED_MS = 600000,
-};
+constexpr int GREETED_MAX = 1024; /* As many addresses as a node greets. */
+/* The first try comes after so long without an answer. The next ones come after half of that
+ * time, and at least so often. */
+constexpr int FIRST_TRY_MS = 10000;
+constexpr int TRY_PAUSE_MOST_MS = 30000;
+constexpr int TRY_MS = 8000; /* The answer to a try may take this long. */
+/* A node greets a lost member more often than this for hours, but never one that others hear.
+ */
+constexpr int SEEKING_MS = 45000;
+constexpr int RARE_TRY_EVERY = 4;
+/* The usual port gets so many datagrams, and so many periods or round trips. */
+constexpr int CHANCES = 3;
+constexpr int PERIOD_MS = 1000;
+constexpr int FORGOTTEN_MS = 150000; /* Linux forgets a flow after 120 s. */
+constexpr int UNUSED_MS = 600000;
 
 /* An address that has not answered its last greeting. */
 struct greeted {
@@ -36,13 +34,13 @@ struct greeted {
 void spares_clear(struct spares *spares)
 {
     free(spares->greeted);
-    *spares = (struct spares){0};
+    *spares = (struct spares){};
 }
 
 void spares_release(struct spares *spares, size_t index)
 {
     spares->busy_count -= spares->items[index].state != SPARE_FREE;
-    spares->items[index] = (struct spare){0};
+    spares->items[index] = (struct spare){};
 }
 
 void spares_expire(struct spares *spares, uint64_t now_ms)
@@ -73,10 +71,10 @@ void spares_heard(struct spares *spares, const struct gossip_address *peer, bool
                   uint64_t now_ms)
 {
     size_t index = find_spare(spares, peer);
-    struct spare *spare = index == SPARES_MAX ? NULL : &spares->items[index];
+    struct spare *spare = index == SPARES_MAX ? nullptr : &spares->items[index];
 
     spares->heard_ms = now_ms;
-    if (spare == NULL)
+    if (spare == nullptr)
         return;
     spare->greeted_ms = 0;
     if (!is_at_spare) {
@@ -93,11 +91,11 @@ static struct greeted *find_greeted(struct spares *spares, const struct gossip_a
 {
     struct greeted *oldest;
 
-    if (spares->greeted == NULL)
+    if (spares->greeted == nullptr)
         spares->greeted = calloc(GREETED_MAX, sizeof(*spares->greeted));
     oldest = spares->greeted;
-    if (oldest == NULL)
-        return NULL;
+    if (oldest == nullptr)
+        return nullptr;
     for (struct greeted *at = oldest; at < spares->greeted + spares->greeted_count; at++) {
         if (address_equal(&at->peer, peer))
             return at;
@@ -124,7 +122,7 @@ static struct spare_way greet(struct spares *spares, const struct gossip_address
     struct spare_way way = {.order = WAY_USUAL};
     bool is_rare;
 
-    if (greeted == NULL)
+    if (greeted == nullptr)
         return way;
     if (greeted->first_ms == 0 || heard_ms >= greeted->first_ms)
         *greeted = (struct greeted){*peer, now_ms, now_ms, now_ms + FIRST_TRY_MS};
@@ -148,12 +146,13 @@ struct spare_way spares_choose(struct spares *spares, const struct gossip_addres
                                bool is_greeting, uint64_t heard_ms, uint64_t now_ms)
 {
     size_t index = find_spare(spares, peer);
-    struct spare *spare = index == SPARES_MAX ? NULL : &spares->items[index];
+    struct spare *spare = index == SPARES_MAX ? nullptr : &spares->items[index];
 
     /* No router stands before these addresses. */
-    if (spare == NULL && is_greeting && !address_is_loopback(peer) && !address_is_link_local(peer))
+    if (spare == nullptr && is_greeting && !address_is_loopback(peer) &&
+        !address_is_link_local(peer))
         return greet(spares, peer, heard_ms, now_ms);
-    if (spare == NULL || spare->state == SPARE_TRYING)
+    if (spare == nullptr || spare->state == SPARE_TRYING)
         return (struct spare_way){.order = WAY_USUAL};
     spare->used_ms = now_ms;
     if (spare->state == SPARE_ANSWERED) {

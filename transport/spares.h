@@ -17,13 +17,12 @@
 #ifndef TRANSPORT_SPARES_H
 #define TRANSPORT_SPARES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #include "gossip/transport.h"
 
-enum { SPARES_MAX = 8 };
+constexpr int SPARES_MAX = 8;
 
 /* All zero at first. */
 struct spares {

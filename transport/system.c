@@ -4,7 +4,7 @@
 
 static int system_receive(int socket, struct mmsghdr *messages, unsigned int count, int flags)
 {
-    return recvmmsg(socket, messages, count, flags, NULL);
+    return recvmmsg(socket, messages, count, flags, nullptr);
 }
 
 static int system_send(int socket, struct mmsghdr *messages, unsigned int count, int flags)

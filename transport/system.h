@@ -6,7 +6,6 @@
 #define TRANSPORT_SYSTEM_H
 
 #include <netdb.h>
-#include <stdbool.h>
 #include <sys/socket.h>
 
 struct transport_system {

@@ -11,16 +11,14 @@
 #include "transport/virtual_flights.h"
 #include "transport/virtual_links.h"
 
-enum {
-    TAIL_MAX = 10,
-    FLIPS_MAX = 8,
-    OVERWRITTEN_MAX = 8,
-    QUEUE_DEFAULT = 65536,
-    ACCESS_QUEUE_LEAST = 4 * GOSSIP_DATAGRAM_MAX,
-    SLOTS_MIN = 16,
-    NOBODY = -1,
-    NAT_PORT_FIRST = 32768,
-};
+constexpr int TAIL_MAX = 10;
+constexpr int FLIPS_MAX = 8;
+constexpr int OVERWRITTEN_MAX = 8;
+constexpr int QUEUE_DEFAULT = 65536;
+constexpr int ACCESS_QUEUE_LEAST = 4 * GOSSIP_DATAGRAM_MAX;
+constexpr int SLOTS_MIN = 16;
+constexpr int NOBODY = -1;
+constexpr int NAT_PORT_FIRST = 32768;
 
 struct virtual_transport {
     struct gossip_transport base;
@@ -131,7 +129,7 @@ static void give_address(struct virtual_network *network, unsigned host,
     if (other == (int)host)
         return;
     if (other != NOBODY) {
-        assert(network->hosts[other].transport == NULL); /* Its last owner is closed. */
+        assert(network->hosts[other].transport == nullptr); /* Its last owner is closed. */
         network->hosts[other].address.port = 0;
     }
     if (other == NOBODY && network->hosts[host].address.port == 0) {
@@ -151,7 +149,7 @@ static void give_address(struct virtual_network *network, unsigned host,
 /* Drops the flows that have ended. Returns the one to this address; NULL if there is none. */
 static struct flow *find_flow(struct nat *nat, uint64_t now_ms, const struct gossip_address *to)
 {
-    struct flow *found = NULL;
+    struct flow *found = nullptr;
     size_t kept = 0;
 
     for (size_t i = 0; i < nat->count; i++) {
@@ -180,9 +178,9 @@ static bool map(struct virtual_network *network, const struct virtual_transport 
         nat->mappings++;
     outside.port = (uint16_t)(NAT_PORT_FIRST | nat->mappings);
     give_address(network, from->host, &outside);
-    if (flow == NULL) {
+    if (flow == nullptr) {
         flow = array_reserve(nat->flows, &nat->capacity, nat->count + 1, sizeof(*flow));
-        if (flow == NULL)
+        if (flow == nullptr)
             return false;
         nat->flows = flow;
         flow += nat->count++;
@@ -256,7 +254,7 @@ static bool enter(struct virtual_network *network, struct link *link, size_t siz
                   uint64_t *ret_wait_ms)
 {
     struct virtual_network_stats *stats = &network->stats;
-    uint64_t *counter = NULL;
+    uint64_t *counter = nullptr;
 
     if (link->does.is_cut)
         counter = &stats->lost_in_cuts;
@@ -270,7 +268,7 @@ static bool enter(struct virtual_network *network, struct link *link, size_t siz
         counter = &stats->lost;
     else if (!enqueue(network, link, size, ret_wait_ms))
         counter = &stats->lost_in_queues;
-    if (counter == NULL)
+    if (counter == nullptr)
         return true;
     (*counter)++;
     return false;
@@ -425,7 +423,7 @@ static void fly(struct virtual_network *network, const struct virtual_link *does
 {
     struct flight *flight = sky_get(&network->sky);
 
-    if (flight == NULL) {
+    if (flight == nullptr) {
         network->failures++;
         return;
     }
@@ -447,7 +445,7 @@ static void travel(struct virtual_network *network, struct virtual_transport *fr
         return;
     }
     link = links_use(&network->links, from->host, to);
-    if (link == NULL) {
+    if (link == nullptr) {
         network->failures++;
         return;
     }
@@ -464,9 +462,8 @@ static void travel(struct virtual_network *network, struct virtual_transport *fr
             share_site(network, from->host, (int)to));
 }
 
-static int virtual_poll_fd(struct gossip_transport *transport)
+static int virtual_poll_fd(struct gossip_transport *)
 {
-    (void)transport;
     return -1;
 }
 
@@ -512,7 +509,7 @@ static void keep(struct virtual_network *network, struct virtual_transport *from
 {
     struct flight *flight = sky_get(&network->sky);
 
-    if (flight == NULL) {
+    if (flight == nullptr) {
         network->failures++;
         return;
     }
@@ -537,7 +534,7 @@ static void virtual_send(struct gossip_transport *transport,
         virtual->stats.sent_bytes += datagrams[i].size;
         network->stats.sent++;
         to = host_at(network, &datagrams[i].address);
-        if (network->tap != NULL &&
+        if (network->tap != nullptr &&
             network->tap(network->tap_context, virtual->host,
                          to == NOBODY ? UINT_MAX : (unsigned)to, &datagrams[i]))
             network->stats.lost++;
@@ -567,7 +564,7 @@ static void virtual_close(struct gossip_transport *transport)
     sky_put_all(&virtual->network->sky, &virtual->lent);
     virtual->network->stats.lost += virtual->outbox.count;
     sky_put_all(&virtual->network->sky, &virtual->outbox);
-    virtual->network->hosts[virtual->host].transport = NULL;
+    virtual->network->hosts[virtual->host].transport = nullptr;
     free(virtual);
 }
 
@@ -585,8 +582,8 @@ struct virtual_network *virtual_network_create(uint64_t seed, unsigned host_max)
     struct virtual_network *network = calloc(1, sizeof(*network));
 
     assert(host_max >= 1 && host_max <= INT_MAX);
-    if (network == NULL)
-        return NULL;
+    if (network == nullptr)
+        return nullptr;
     network->lots.state = seed;
     network->host_max = host_max;
     network->address_slots = SLOTS_MIN;
@@ -595,9 +592,9 @@ struct virtual_network *virtual_network_create(uint64_t seed, unsigned host_max)
     network->hosts = calloc(host_max, sizeof(*network->hosts));
     network->woken = calloc(host_max, sizeof(*network->woken));
     network->addresses = calloc(network->address_slots, sizeof(*network->addresses));
-    if (network->hosts == NULL || network->woken == NULL || network->addresses == NULL) {
+    if (network->hosts == nullptr || network->woken == nullptr || network->addresses == nullptr) {
         virtual_network_destroy(network);
-        return NULL;
+        return nullptr;
     }
     for (size_t i = 0; i < network->address_slots; i++)
         network->addresses[i] = NOBODY;
@@ -606,10 +603,10 @@ struct virtual_network *virtual_network_create(uint64_t seed, unsigned host_max)
 
 void virtual_network_destroy(struct virtual_network *network)
 {
-    if (network == NULL)
+    if (network == nullptr)
         return;
-    for (unsigned i = 0; network->hosts != NULL && i < network->host_max; i++) {
-        assert(network->hosts[i].transport == NULL);
+    for (unsigned i = 0; network->hosts != nullptr && i < network->host_max; i++) {
+        assert(network->hosts[i].transport == nullptr);
         free(network->hosts[i].nat.flows);
     }
     sky_clear(&network->sky);
@@ -625,11 +622,11 @@ struct gossip_transport *virtual_network_open(struct virtual_network *network, u
 {
     struct virtual_transport *virtual;
 
-    assert(host < network->host_max && network->hosts[host].transport == NULL);
+    assert(host < network->host_max && network->hosts[host].transport == nullptr);
     assert(address->port != 0);
     virtual = calloc(1, sizeof(*virtual));
-    if (virtual == NULL)
-        return NULL;
+    if (virtual == nullptr)
+        return nullptr;
     virtual->base.ops = &virtual_ops;
     virtual->network = network;
     virtual->host = host;
@@ -647,7 +644,7 @@ struct gossip_transport *virtual_network_open(struct virtual_network *network, u
 void virtual_network_rebind(struct virtual_network *network, unsigned host,
                             const struct gossip_address *address)
 {
-    assert(host < network->host_max && network->hosts[host].transport != NULL);
+    assert(host < network->host_max && network->hosts[host].transport != nullptr);
     assert(address->port != 0);
     network->hosts[host].transport->address = *address;
     network->hosts[host].nat.count = 0;
@@ -659,13 +656,13 @@ void virtual_network_set_nat(struct virtual_network *network, unsigned host, uin
     assert(host < network->host_max);
     network->hosts[host].nat.timeout_ms = timeout_ms;
     network->hosts[host].nat.count = 0;
-    if (network->hosts[host].transport != NULL)
+    if (network->hosts[host].transport != nullptr)
         give_address(network, host, &network->hosts[host].transport->address);
 }
 
 void virtual_network_hold(struct virtual_network *network, unsigned host)
 {
-    assert(host < network->host_max && network->hosts[host].transport != NULL);
+    assert(host < network->host_max && network->hosts[host].transport != nullptr);
     network->hosts[host].transport->is_held = true;
 }
 
@@ -673,7 +670,7 @@ void virtual_network_release(struct virtual_network *network, unsigned host)
 {
     struct virtual_transport *virtual;
 
-    assert(host < network->host_max && network->hosts[host].transport != NULL);
+    assert(host < network->host_max && network->hosts[host].transport != nullptr);
     virtual = network->hosts[host].transport;
     virtual->is_held = false;
     while (virtual->outbox.count > 0) {
@@ -687,7 +684,7 @@ void virtual_network_release(struct virtual_network *network, unsigned host)
 bool virtual_network_is_held(const struct virtual_network *network, unsigned host)
 {
     assert(host < network->host_max);
-    return network->hosts[host].transport != NULL && network->hosts[host].transport->is_held;
+    return network->hosts[host].transport != nullptr && network->hosts[host].transport->is_held;
 }
 
 void virtual_network_set_default(struct virtual_network *network, const struct virtual_link *link)
@@ -781,11 +778,11 @@ void virtual_network_advance(struct virtual_network *network, uint64_t now_ms)
 
         if (host != NOBODY && !flight->is_on_access && !pass_down(network, (unsigned)host, flight))
             continue;
-        if (host == NOBODY || network->hosts[host].transport == NULL) {
+        if (host == NOBODY || network->hosts[host].transport == nullptr) {
             sky_put(&network->sky, flight);
             network->stats.astray++;
         } else if (network->hosts[host].nat.timeout_ms > 0 && !flight->is_local &&
-                   find_flow(&network->hosts[host].nat, now_ms, &flight->from) == NULL) {
+                   find_flow(&network->hosts[host].nat, now_ms, &flight->from) == nullptr) {
             sky_put(&network->sky, flight);
             network->stats.lost_at_nats++;
         } else {
@@ -813,7 +810,8 @@ bool virtual_network_take_woken(struct virtual_network *network, unsigned *ret_h
 size_t virtual_network_waiting(const struct virtual_network *network, unsigned host)
 {
     assert(host < network->host_max);
-    return network->hosts[host].transport == NULL ? 0 : network->hosts[host].transport->inbox.count;
+    return network->hosts[host].transport == nullptr ? 0
+                                                     : network->hosts[host].transport->inbox.count;
 }
 
 void virtual_network_set_tap(struct virtual_network *network, virtual_network_tap *tap,
@@ -829,12 +827,12 @@ bool virtual_network_inject(struct virtual_network *network, unsigned host,
     struct flight *flight;
 
     assert(host < network->host_max);
-    if (network->hosts[host].transport == NULL) {
+    if (network->hosts[host].transport == nullptr) {
         network->stats.astray++;
         return true;
     }
     flight = sky_get(&network->sky);
-    if (flight == NULL)
+    if (flight == nullptr)
         return false;
     fill(flight, from, &network->hosts[host].address, data, size);
     deliver(network, host, flight);

@@ -12,8 +12,6 @@
 
 #include "gossip/transport.h"
 
-#include <stdbool.h>
-
 /* What a link does. Chance decides for each datagram alone, unless said otherwise; chances are in
  * millionths. All zero is a perfect link. Whether a datagram passes is decided once, in this order:
  * cut, flap, burst, loss, queue. Delay and damage are drawn for each copy. A fault is off if its
@@ -59,7 +57,7 @@ struct virtual_access {
 };
 
 /* What the headers of IPv4 and UDP add to each datagram on an access link. */
-enum { VIRTUAL_HEADER_SIZE = 28 };
+constexpr int VIRTUAL_HEADER_SIZE = 28;
 
 /* The bytes that were offered to one direction of an access link, with headers and lost ones. */
 struct virtual_load {

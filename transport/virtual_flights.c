@@ -4,18 +4,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum {
-    /* Unused flights that we keep: 5 MiB. A thousand idle nodes have fewer datagrams on their way
-     * at a time. */
-    UNUSED_MAX = 4096,
+/* Unused flights that we keep: 5 MiB. A thousand idle nodes have fewer datagrams on their way
+ * at a time. */
+constexpr int UNUSED_MAX = 4096;
 
-    HEAP_MIN = 64,
-};
+constexpr int HEAP_MIN = 64;
 
 void flights_append(struct flights *flights, struct flight *flight)
 {
-    flight->next = NULL;
-    if (flights->last == NULL)
+    flight->next = nullptr;
+    if (flights->last == nullptr)
         flights->first = flight;
     else
         flights->last->next = flight;
@@ -27,10 +25,10 @@ struct flight *flights_take(struct flights *flights)
 {
     struct flight *flight = flights->first;
 
-    assert(flight != NULL);
+    assert(flight != nullptr);
     flights->first = flight->next;
-    if (flights->first == NULL)
-        flights->last = NULL;
+    if (flights->first == nullptr)
+        flights->last = nullptr;
     flights->count--;
     return flight;
 }
@@ -54,7 +52,7 @@ static bool reserve(struct sky *sky)
     if (sky->count < sky->capacity)
         return true;
     heap = realloc(sky->heap, capacity * sizeof(*heap));
-    if (heap == NULL)
+    if (heap == nullptr)
         return false;
     sky->heap = heap;
     sky->capacity = capacity;
@@ -64,7 +62,7 @@ static bool reserve(struct sky *sky)
 struct flight *sky_get(struct sky *sky)
 {
     if (!reserve(sky))
-        return NULL;
+        return nullptr;
     if (sky->unused.count > 0)
         return flights_take(&sky->unused);
     return malloc(sizeof(struct flight));
@@ -81,7 +79,7 @@ void sky_put(struct sky *sky, struct flight *flight)
     }
     flight->next = unused->first;
     unused->first = flight;
-    if (unused->last == NULL)
+    if (unused->last == nullptr)
         unused->last = flight;
     unused->count++;
 }

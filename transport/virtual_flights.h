@@ -8,10 +8,8 @@
 
 #include "gossip/transport.h"
 
-#include <stdbool.h>
-
 /* One byte more than a node may send, so that the node notices a datagram that is too long. */
-enum { FLIGHT_SIZE_MAX = GOSSIP_DATAGRAM_MAX + 1 };
+constexpr int FLIGHT_SIZE_MAX = GOSSIP_DATAGRAM_MAX + 1;
 
 /* A datagram on its way, in an inbox, or lent to its receiver. */
 struct flight {

@@ -5,7 +5,7 @@
 
 #include "gossip/base/splitmix.h"
 
-enum { LINKS_MIN = 16 };
+constexpr int LINKS_MIN = 16;
 
 void links_clear(struct links *links)
 {
@@ -37,9 +37,9 @@ static struct link *find(const struct links *links, unsigned from, unsigned to)
     uint32_t place;
 
     if (links->count == 0)
-        return NULL;
+        return nullptr;
     place = links->slots[slot_of(links, ends_of(from, to))];
-    return place == 0 ? NULL : &links->links[place - 1];
+    return place == 0 ? nullptr : &links->links[place - 1];
 }
 
 static bool reserve_slots(struct links *links)
@@ -50,7 +50,7 @@ static bool reserve_slots(struct links *links)
     if (2 * (links->count + 1) <= links->slot_count)
         return true;
     slots = calloc(count, sizeof(*slots));
-    if (slots == NULL)
+    if (slots == nullptr)
         return false;
     free(links->slots);
     links->slots = slots;
@@ -68,7 +68,7 @@ static bool reserve_links(struct links *links)
     if (links->count < links->capacity)
         return true;
     grown = realloc(links->links, capacity * sizeof(*grown));
-    if (grown == NULL)
+    if (grown == nullptr)
         return false;
     links->links = grown;
     links->capacity = capacity;
@@ -87,10 +87,10 @@ static struct link *find_or_add(struct links *links, unsigned from, unsigned to)
 {
     struct link *link = find(links, from, to);
 
-    if (link != NULL)
+    if (link != nullptr)
         return link;
     if (!reserve_slots(links) || !reserve_links(links))
-        return NULL;
+        return nullptr;
     link = &links->links[links->count];
     begin_as_default(links, link, ends_of(from, to));
     links->slots[slot_of(links, link->ends)] = (uint32_t)++links->count;
@@ -109,14 +109,14 @@ bool links_set(struct links *links, unsigned from, unsigned to, const struct vir
 {
     struct link *link;
 
-    if (does == NULL) {
+    if (does == nullptr) {
         link = find(links, from, to);
-        if (link != NULL)
+        if (link != nullptr)
             begin_as_default(links, link, link->ends);
         return true;
     }
     link = find_or_add(links, from, to);
-    if (link == NULL)
+    if (link == nullptr)
         return false;
     *link =
         (struct link){.ends = ends_of(from, to), .does = *does, .is_set = true, .set_ms = now_ms};
@@ -127,7 +127,7 @@ const struct virtual_link *links_get(const struct links *links, unsigned from, u
 {
     const struct link *link = find(links, from, to);
 
-    return link != NULL && link->is_set ? &link->does : &links->fallback.does;
+    return link != nullptr && link->is_set ? &link->does : &links->fallback.does;
 }
 
 static bool remembers(const struct virtual_link *does)
@@ -139,7 +139,7 @@ struct link *links_use(struct links *links, unsigned from, unsigned to)
 {
     struct link *link = find(links, from, to);
 
-    if (link == NULL)
+    if (link == nullptr)
         return remembers(&links->fallback.does) ? find_or_add(links, from, to) : &links->fallback;
     if (!link->is_set && link->generation != links->fallback.generation)
         begin_as_default(links, link, link->ends);

@@ -7,7 +7,7 @@
 #include "store/base/explanation.h"
 #include "transport/address.h"
 
-enum { KEY_BYTES = 8 };
+constexpr int KEY_BYTES = 8;
 
 static void add_directory(const struct subject *subject, struct text *text)
 {
@@ -33,7 +33,7 @@ static void add_removal(const struct subject *subject, const struct gossip_peer 
                         struct text *text)
 {
     if (!subject_holds_cluster_key(subject) &&
-        remove_check(subject->gossip, peer->key, NULL) != GOSSIP_OK) {
+        remove_check(subject->gossip, peer->key, nullptr) != GOSSIP_OK) {
         text_add(text, "remove it at the node that holds cluster.key");
         return;
     }
@@ -64,7 +64,7 @@ void advice_add(const struct subject *subject, const char *step, size_t index,
                 struct text *ret_text)
 {
     char address[GOSSIP_ADDRESS_TEXT_MAX] = "its address";
-    struct gossip_peer peer = {0};
+    struct gossip_peer peer = {};
     bool has_peer = host_peer(subject->gossip, index, &peer) == GOSSIP_OK;
 
     if (peer.address.port != 0)

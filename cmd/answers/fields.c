@@ -24,7 +24,7 @@ const struct json_field peer_fields[] = {
     {JSON_FIELD(struct shown_peer, "removed", is_removed)},
     {JSON_FIELD(struct shown_peer, "stopped", has_stopped)},
     {JSON_FIELD(struct shown_peer, "round_trip_ms", round_trip_ms), OR_NULL},
-    {0},
+    {},
 };
 
 const struct json_field member_fields[] = {
@@ -38,7 +38,7 @@ const struct json_field member_fields[] = {
     {JSON_FIELD(struct shown_member, "issuer", issuer), OR_NULL},
     {JSON_FIELD(struct shown_member, "expire_after_ms", expiry_ms), OR_NULL},
     {JSON_FIELD(struct shown_member, "writes", writes)},
-    {0},
+    {},
 };
 
 const struct json_field holder_fields[] = {
@@ -47,14 +47,14 @@ const struct json_field holder_fields[] = {
     {JSON_FIELD(struct shown_member, "why", member.hold), .words = hold_words},
     {JSON_FIELD(struct shown_member, "lacks", lacks), OR_NULL},
     {JSON_FIELD(struct shown_member, "bytes", kept_bytes)},
-    {0},
+    {},
 };
 
 const struct json_field peer_count_fields[] = {
     {JSON_FIELD(struct peer_counts, "known", known)},
     {JSON_FIELD(struct peer_counts, "alive", by_reach[REACH_ALIVE])},
     {JSON_FIELD(struct peer_counts, "in_step", in_step)},
-    {0},
+    {},
 };
 
 const struct json_field epoch_fields[] = {
@@ -62,7 +62,7 @@ const struct json_field epoch_fields[] = {
     {JSON_FIELD(struct gossip_author, "epoch", epoch)},
     {JSON_FIELD(struct gossip_author, "have", have)},
     {JSON_FIELD(struct gossip_author, "open", is_self)},
-    {0},
+    {},
 };
 
 const struct json_field cut_fields[] = {
@@ -70,7 +70,7 @@ const struct json_field cut_fields[] = {
     {JSON_FIELD(struct gossip_author, "from", cut)},
     {JSON_FIELD(struct gossip_author, "by", is_forked), .words = cut_words},
     {JSON_FIELD(struct gossip_author, "contested", contested)},
-    {0},
+    {},
 };
 
 const struct json_field stranger_fields[] = {
@@ -78,20 +78,20 @@ const struct json_field stranger_fields[] = {
     {JSON_FIELD(struct gossip_stranger, "key", key)},
     {JSON_FIELD(struct gossip_stranger, "address", address), OR_NULL},
     {JSON_FIELD(struct gossip_stranger, "heard_ms", heard_ms)},
-    {0},
+    {},
 };
 
 const struct json_field link_fields[] = {
     {JSON_FIELD(struct shown_link, "url", url)},
     {JSON_FIELD(struct shown_link, "state", state), .words = link_words},
     {JSON_FIELD(struct shown_link, "trouble", trouble), OR_NULL},
-    {0},
+    {},
 };
 
 const struct json_field join_fields[] = {
     {JSON_FIELD(struct shown_join, "join", text)},
     {JSON_FIELD(struct shown_join, "trouble", trouble), OR_NULL},
-    {0},
+    {},
 };
 
 #define COUNTER(member, name_, help_)                                                              \
@@ -126,7 +126,7 @@ const struct json_field counter_fields[] = {
              "Events that are skipped because they have ended the process.")},
     {COUNTER(reissued, "gossip_events_reissued_total",
              "Own lost events written again in a new epoch.")},
-    {0},
+    {},
 };
 
 #define BUDGET(member) JSON_FIELD(struct gossip_budget_use, #member, member)
@@ -135,7 +135,7 @@ const struct json_field budget_fields[] = {
     {BUDGET(limit), METRIC("gossip_budget_limit", "The limit for each member.")},
     {BUDGET(above), METRIC("gossip_budget_above_total", "How often something was above a budget.")},
     {BUDGET(members), METRIC("gossip_budget_members", "Members that have used up a budget now.")},
-    {0},
+    {},
 };
 
 #define TRANSPORT(member) JSON_FIELD(struct gossip_transport_stats, #member, member)
@@ -152,7 +152,7 @@ const struct json_field transport_fields[] = {
     {TRANSPORT(overrun),
      METRIC("gossip_transport_overruns_total",
             "Datagrams that the kernel dropped before the node could read them.")},
-    {0},
+    {},
 };
 
 #define ROOM(member) JSON_FIELD(struct gossip_room, #member, member)
@@ -170,5 +170,5 @@ const struct json_field room_fields[] = {
     {ROOM(forks)},
     {ROOM(limit_needed), METRIC("gossip_store_limit_needed_bytes",
                                 "A --store-max that leaves the present values ample room.")},
-    {0},
+    {},
 };

@@ -9,7 +9,7 @@
 #include "cmd/base/text.h"
 #include "gossip/membership.h"
 
-enum { PROGRESSES = GOSSIP_PROGRESS_UNHEARD + 1 };
+constexpr int PROGRESSES = GOSSIP_PROGRESS_UNHEARD + 1;
 
 /* What people read of a member, in every verb and on the live page: docs/how-to/live.md. JSON and
  * metrics have their own words. */

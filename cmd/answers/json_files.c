@@ -8,7 +8,7 @@
 void json_archive(const struct gossip_archive *archive, const struct gossip_imported *imported,
                   const struct gossip_archive_floor *floor, struct text *ret_text)
 {
-    json_open(ret_text, NULL);
+    json_open(ret_text, nullptr);
     json_put_hex(ret_text, "cluster", archive->cluster, GOSSIP_KEY_SIZE);
     json_put_number(ret_text, "authors", archive->authors);
     json_put_number(ret_text, "events", archive->events);
@@ -18,7 +18,7 @@ void json_archive(const struct gossip_archive *archive, const struct gossip_impo
         json_put_number(ret_text, "waiting", imported->waiting);
         json_put_number(ret_text, "refused", imported->refused);
     }
-    json_put_string(ret_text, "signer", *floor->signer_name ? floor->signer_name : NULL);
+    json_put_string(ret_text, "signer", *floor->signer_name ? floor->signer_name : nullptr);
     if (*floor->signer_name) {
         json_put_hex(ret_text, "signer_key", floor->signer, GOSSIP_KEY_SIZE);
         json_put_flag(ret_text, "all_authors", floor->has_all_authors);
@@ -37,7 +37,7 @@ void json_recovered(const char *directory, const struct gossip_recovered *recove
                     const struct gossip_floor_recovery *floor, uint64_t unreadable,
                     const char *kept, bool cloned, const char *archive, struct text *ret_text)
 {
-    json_open(ret_text, NULL);
+    json_open(ret_text, nullptr);
     json_put_string(ret_text, "recovered", directory);
     json_put_number(ret_text, "found", recovered->found);
     json_put_number(ret_text, "events", recovered->events);
@@ -57,7 +57,7 @@ void json_recovered(const char *directory, const struct gossip_recovered *recove
 
 void json_backup(const char *path, bool done, struct text *ret_text)
 {
-    json_open(ret_text, NULL);
+    json_open(ret_text, nullptr);
     json_put_string(ret_text, "backup", path);
     json_put_flag(ret_text, "done", done);
     json_close(ret_text);
@@ -65,7 +65,7 @@ void json_backup(const char *path, bool done, struct text *ret_text)
 
 void json_faults(size_t count, const struct faults_stats *stats, struct text *ret_text)
 {
-    json_open(ret_text, NULL);
+    json_open(ret_text, nullptr);
     json_put_number(ret_text, "faults", count);
     json_put_number(ret_text, "cut", stats->cut);
     json_put_number(ret_text, "lost", stats->lost);
@@ -79,7 +79,7 @@ void json_faults(size_t count, const struct faults_stats *stats, struct text *re
 
 void json_verified(uint64_t events, uint64_t faults, uint64_t forks, struct text *ret_text)
 {
-    json_open(ret_text, NULL);
+    json_open(ret_text, nullptr);
     json_put_number(ret_text, "events", events);
     json_put_number(ret_text, "faults", faults);
     json_put_number(ret_text, "forks", forks);
@@ -88,7 +88,7 @@ void json_verified(uint64_t events, uint64_t faults, uint64_t forks, struct text
 
 void json_compacted(uint64_t before, uint64_t after, struct text *ret_text)
 {
-    json_open(ret_text, NULL);
+    json_open(ret_text, nullptr);
     json_put_number(ret_text, "before", before);
     json_put_number(ret_text, "after", after);
     json_close(ret_text);
@@ -97,7 +97,7 @@ void json_compacted(uint64_t before, uint64_t after, struct text *ret_text)
 void json_made(const struct gossip_identity *identity, const char *directory,
                const char *cluster_key, struct text *ret_text)
 {
-    json_open(ret_text, NULL);
+    json_open(ret_text, nullptr);
     json_put_string(ret_text, "node", gossip_identity_name(identity));
     json_put_hex(ret_text, "key", gossip_identity_key(identity), GOSSIP_KEY_SIZE);
     json_put_hex(ret_text, "cluster", gossip_identity_cluster(identity), GOSSIP_KEY_SIZE);
@@ -108,7 +108,7 @@ void json_made(const struct gossip_identity *identity, const char *directory,
 
 void json_error(const char *error, const char *hint, size_t line, struct text *ret_text)
 {
-    json_open(ret_text, NULL);
+    json_open(ret_text, nullptr);
     json_put_string(ret_text, "error", error);
     if (hint)
         json_put_string(ret_text, "hint", hint);
@@ -121,15 +121,15 @@ void json_identity(const struct gossip_identity *identity, struct text *ret_text
 {
     const struct certificate *certificate = &identity->certificate;
 
-    json_open(ret_text, NULL);
+    json_open(ret_text, nullptr);
     json_put_string(ret_text, "node", certificate->name);
     json_put_hex(ret_text, "key", identity->key, GOSSIP_KEY_SIZE);
     json_put_hex(ret_text, "cluster", identity->cluster, GOSSIP_KEY_SIZE);
     json_open_list(ret_text, "rights");
     if (certificate->rights & GOSSIP_RIGHT_ADMIT)
-        json_put_string(ret_text, NULL, "admit");
+        json_put_string(ret_text, nullptr, "admit");
     if (certificate->rights & GOSSIP_RIGHT_EVICT)
-        json_put_string(ret_text, NULL, rights_to_put_out(certificate->rights));
+        json_put_string(ret_text, nullptr, rights_to_put_out(certificate->rights));
     json_close_list(ret_text);
     if (certificate->has_issuer)
         json_put_hex(ret_text, "issuer", certificate->issuer, GOSSIP_KEY_SIZE);
@@ -141,21 +141,21 @@ void json_identity(const struct gossip_identity *identity, struct text *ret_text
 
 void json_count(const char *field, uint64_t count, struct text *ret_text)
 {
-    json_open(ret_text, NULL);
+    json_open(ret_text, nullptr);
     json_put_number(ret_text, field, count);
     json_close(ret_text);
 }
 
 void json_word(const char *field, const char *word, struct text *ret_text)
 {
-    json_open(ret_text, NULL);
+    json_open(ret_text, nullptr);
     json_put_string(ret_text, field, word);
     json_close(ret_text);
 }
 
 void json_yes(const char *field, struct text *ret_text)
 {
-    json_open(ret_text, NULL);
+    json_open(ret_text, nullptr);
     json_put_flag(ret_text, field, true);
     json_close(ret_text);
 }

@@ -4,7 +4,6 @@
 #ifndef CMD_JSON_MEMBERS_H
 #define CMD_JSON_MEMBERS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum json_kind {

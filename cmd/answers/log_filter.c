@@ -10,7 +10,7 @@ void log_filter_clear(struct log_filter *filter)
     gossip_vclock_clear(&filter->before.clock);
     gossip_vclock_clear(&filter->after.clock);
     gossip_vclock_clear(&filter->apart.clock);
-    *filter = (struct log_filter){0};
+    *filter = (struct log_filter){};
 }
 
 int log_anchor_set(struct gossip *gossip, struct gossip_dot dot, struct log_anchor *anchor)
@@ -54,7 +54,7 @@ bool log_filter_is_of(const struct log_filter *filter, uint32_t author)
     for (size_t i = 0; i < filter->author_count; i++)
         if (filter->authors[i] == author)
             return true;
-    return filter->authors == NULL;
+    return filter->authors == nullptr;
 }
 
 bool log_is_published(const struct gossip_event *event)
@@ -86,7 +86,7 @@ bool log_filter_has_bounds(const struct log_filter *filter)
 void log_found_clear(struct log_found *found)
 {
     free(found->dots);
-    *found = (struct log_found){0};
+    *found = (struct log_found){};
 }
 
 int log_found_add(struct log_found *found, struct gossip_dot dot)

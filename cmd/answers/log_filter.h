@@ -6,11 +6,10 @@
 
 #include "gossip/gossip.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-enum { LOG_LIMIT_MAX = 1000000 };
+constexpr int LOG_LIMIT_MAX = 1000000;
 
 /* An event to compare others with, and its clock. */
 struct log_anchor {

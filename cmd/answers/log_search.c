@@ -6,17 +6,15 @@
 #include "gossip/library/host.h"
 #include "gossip/values.h"
 
-enum {
-    /* Events to look at in one turn, a few milliseconds' work. Then other requests are served. */
-    LOOK_AT_ONCE = 256,
+/* Events to look at in one turn, a few milliseconds' work. Then other requests are served. */
+constexpr int LOOK_AT_ONCE = 256;
 
-    /* A search from the end must find all events before it can show the first one. If it finds more
-     * than this and there is no limit, we read the log from the start instead. */
-    FOUND_MAX = 100000,
+/* A search from the end must find all events before it can show the first one. If it finds more
+ * than this and there is no limit, we read the log from the start instead. */
+constexpr int FOUND_MAX = 100000;
 
-    /* The index reads events out of order. For more than this, reading the log is about as fast. */
-    KEYED_MAX = 20000,
-};
+/* The index reads events out of order. For more than this, reading the log is about as fast. */
+constexpr int KEYED_MAX = 20000;
 
 struct log_search {
     struct gossip *gossip;
@@ -68,7 +66,7 @@ static int open_newest(struct log_search *search)
     return log_tail_open(search->gossip, search->kind,
                          &(struct log_tail_bounds){
                              .ends = &search->ends,
-                             .starts = filter->apart.dot.seq != 0 ? &filter->apart.clock : NULL,
+                             .starts = filter->apart.dot.seq != 0 ? &filter->apart.clock : nullptr,
                              .since_ms = filter->since_ms,
                              .after = filter->after.dot},
                          &search->newest);
@@ -87,11 +85,11 @@ int log_search_open(struct gossip *gossip, enum gossip_log_kind kind, struct log
     error = limit > 0 || log_filter_is_narrow(filter) ? open_newest(search)
                                                       : gossip_log_open(gossip, kind, &search->log);
     if (error < 0) {
-        search->filter = (struct log_filter){0}; /* On an error the caller keeps the filter. */
+        search->filter = (struct log_filter){}; /* On an error the caller keeps the filter. */
         log_search_close(search);
         return error;
     }
-    *filter = (struct log_filter){0};
+    *filter = (struct log_filter){};
     *ret_search = search;
     return GOSSIP_OK;
 }
@@ -127,7 +125,7 @@ static int matches(struct log_search *search, const struct gossip_event *event)
 static void close_keyed(struct log_search *search)
 {
     key_log_close(search->keyed);
-    search->keyed = NULL;
+    search->keyed = nullptr;
 }
 
 static int look_in_index(struct log_search *search)
@@ -141,7 +139,7 @@ static int look_in_index(struct log_search *search)
         close_keyed(search);
     if (state == KEY_LOG_FOUND || reads_all) {
         log_tail_close(search->newest);
-        search->newest = NULL;
+        search->newest = nullptr;
         log_found_clear(&search->found);
     }
     if (reads_all)
@@ -168,7 +166,7 @@ static int look_back(struct log_search *search)
             return result;
         if (result == 0) {
             log_tail_close(search->newest);
-            search->newest = NULL;
+            search->newest = nullptr;
             close_keyed(search);
             if (search->limit > 0 || search->found.count < most)
                 return 0;

@@ -16,7 +16,7 @@ int log_search_open(struct gossip *gossip, enum gossip_log_kind kind, struct log
 
 /* log_search_next() has looked at some events and found nothing yet. Serve other
  * requests, then call it again. */
-enum { LOG_SEARCH_AGAIN = -1000 };
+constexpr int LOG_SEARCH_AGAIN = -1000;
 
 /* Shows the next event, in the log's order. Returns 1, 0 at the end, LOG_SEARCH_AGAIN, or an error
  * of enum gossip_error: PRUNED if pruning has overtaken the reader. *ret_event is lent until the

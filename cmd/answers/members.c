@@ -8,12 +8,10 @@
 #include "gossip/format/certificate.h"
 #include "gossip/library/host.h"
 
-enum {
-    DIGITS_LEAST = 8,
-    /* Bytes of a key to show if several members have one name. The log shows as many. */
-    SHOWN = 8,
-    NAMED_MAX = 8,
-};
+constexpr int DIGITS_LEAST = 8;
+/* Bytes of a key to show if several members have one name. The log shows as many. */
+constexpr int SHOWN = 8;
+constexpr int NAMED_MAX = 8;
 
 struct member {
     const char *name;
@@ -218,7 +216,7 @@ const char *members_next(const struct subject *subject, members_test *test, cons
             test(subject, *index - 1))
             return peer.name;
     }
-    return NULL;
+    return nullptr;
 }
 
 size_t members_add_names(const struct subject *subject, members_test *test, const uint8_t *except,

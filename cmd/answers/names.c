@@ -9,13 +9,11 @@
 #include "gossip/base/hex.h"
 #include "gossip/library/host.h"
 
-enum {
-    /* Epoch and id in hex. Somebody can copy another author's epoch, but then the ids differ. */
-    DIGITS_SIZE = 2 * (GOSSIP_EPOCH_SIZE + GOSSIP_ID_SIZE),
-    EPOCH_DIGITS_MIN = 4,
-    ID_DIGITS_MIN = 8,
-    CANDIDATES_MAX = 5,
-};
+/* Epoch and id in hex. Somebody can copy another author's epoch, but then the ids differ. */
+constexpr int DIGITS_SIZE = 2 * (GOSSIP_EPOCH_SIZE + GOSSIP_ID_SIZE);
+constexpr int EPOCH_DIGITS_MIN = 4;
+constexpr int ID_DIGITS_MIN = 8;
+constexpr int CANDIDATES_MAX = 5;
 
 struct name {
     uint32_t author;
@@ -71,7 +69,7 @@ static bool share_base(const struct name *a, const struct name *b)
 /* Finds out which of the authors with the same base is called by the base alone. */
 static void find_plain(struct name **sharers, size_t count, names_first *is_first, void *context)
 {
-    struct name_sharers all = {0};
+    struct name_sharers all = {};
 
     if (count > 1 && sharers[0]->base[0] == '\0')
         return;
@@ -119,7 +117,7 @@ int names_create(const struct gossip_author *authors, size_t count, names_first 
         return GOSSIP_ERR_NOMEM;
     }
     names->count = count;
-    names->is_former = NULL;
+    names->is_former = nullptr;
     names->folds = false;
     for (size_t i = 0; i < count; i++) {
         struct name *name = &names->entries[i];
@@ -144,7 +142,8 @@ int names_create(const struct gossip_author *authors, size_t count, names_first 
         find_plain(sorted + start, end - start, is_first, context);
     }
     for (size_t i = 0; i < count; i++)
-        show_name(sorted[i], i > 0 ? sorted[i - 1] : NULL, i + 1 < count ? sorted[i + 1] : NULL);
+        show_name(sorted[i], i > 0 ? sorted[i - 1] : nullptr,
+                  i + 1 < count ? sorted[i + 1] : nullptr);
     qsort(sorted, count, sizeof(*sorted), compare_shown);
     for (size_t i = 0; i < count; i++)
         sorted[i]->rank = i;
@@ -345,7 +344,7 @@ static int explain_several(const struct names *names, const char *text, size_t s
 int names_find_node(const struct names *names, const char *text, size_t size, uint32_t *ret_authors,
                     size_t *ret_count, struct text *ret_explanation)
 {
-    struct name_sharers sharers = {0};
+    struct name_sharers sharers = {};
     struct wanted wanted;
     size_t count = 0;
 
@@ -370,7 +369,7 @@ int names_find_node(const struct names *names, const char *text, size_t size, ui
 int names_find(const struct names *names, const char *text, size_t size, uint32_t *ret_author,
                struct text *ret_explanation)
 {
-    const struct name *found = NULL;
+    const struct name *found = nullptr;
     struct wanted wanted;
     size_t count = 0;
 

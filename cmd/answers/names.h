@@ -16,7 +16,6 @@
 #include "cmd/base/text.h"
 #include "gossip/gossip.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -41,7 +40,7 @@ void names_show_all(struct names *names);
 /* Which former authors and members an answer leaves out: text for people does if there are more
  * than FORMER_SHOWN_MAX. */
 enum folding { FOLD_NONE, FOLD_MANY, FOLD_ALL };
-enum { FORMER_SHOWN_MAX = 16 };
+constexpr int FORMER_SHOWN_MAX = 16;
 
 /* Notes who is left out from now on. names must be up to date. NOMEM. */
 int names_fold(struct names *names, const struct gossip *gossip, enum folding folding);

@@ -48,7 +48,7 @@ static bool has_alarms(const struct facts *facts)
 
 static bool refuses_tokens(const struct facts *facts)
 {
-    return facts->subject->tokens_fault != NULL;
+    return facts->subject->tokens_fault != nullptr;
 }
 
 static bool has_gap(const struct facts *facts)
@@ -66,7 +66,7 @@ static bool expects_others(const struct subject *subject, const struct peer_coun
     size_t unanswered = 0;
 
     for (size_t i = 0; subject_join(subject, i, &join); i++)
-        unanswered += join.trouble != NULL;
+        unanswered += join.trouble != nullptr;
     for (size_t i = 0; unanswered > 0 && host_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++)
         unanswered -= !identity_had_key(subject->identity, peer.key);
     return peers->known > 0 || unanswered > 0;
@@ -115,7 +115,7 @@ static bool lacks_values(const struct facts *facts)
 
 static bool runs_twice(const struct subject *subject, size_t index)
 {
-    return host_symptoms(subject->gossip, index).cut_off_at != NULL;
+    return host_symptoms(subject->gossip, index).cut_off_at != nullptr;
 }
 
 static bool is_too_old(const struct subject *subject, size_t index)
@@ -218,9 +218,9 @@ static const struct row rows[] = {
     {WARNING_EPOCHS, "many-epochs", .explain = cause_of_epochs},
     {WARNING_AUTHORS, "authors", .explain = cause_of_authors},
     {WARNING_MEMBERS, "many-members", .explain = cause_of_members},
-    {WARNING_MEMBER, NULL, .explain = cause_of_any_progress},
+    {WARNING_MEMBER, nullptr, .explain = cause_of_any_progress},
 };
-_Static_assert(sizeof(rows) / sizeof(*rows) == FINDINGS, "each finding has a row");
+static_assert(sizeof(rows) / sizeof(*rows) == FINDINGS, "each finding has a row");
 
 /* ---- Reading the table. ---- */
 
@@ -264,8 +264,8 @@ void problems_look(const struct subject *subject, bool ret_has[PROBLEMS])
 static bool tell(const struct subject *subject, const struct row *row, struct telling *telling)
 {
     struct subject named = *subject;
-    struct names *names = NULL;
-    const char *step = NULL;
+    struct names *names = nullptr;
+    const char *step = nullptr;
 
     if (!named.names && (row->explain == cause_of_progress || row->kind == WARNING_MEMBER)) {
         if (names_of(subject->gossip, &names) < 0)
@@ -274,12 +274,12 @@ static bool tell(const struct subject *subject, const struct row *row, struct te
     }
     if (row->explain)
         step = row->explain(&named, telling);
-    if (!step && (step = row->step) != NULL)
+    if (!step && (step = row->step) != nullptr)
         advice_add(subject, row->cause, telling->member, &telling->cause);
     if (step)
         advice_add(subject, step, telling->member, &telling->step);
     names_destroy(names);
-    return step != NULL;
+    return step != nullptr;
 }
 
 bool finding_tell(const struct subject *subject, enum finding kind, struct telling *ret_telling)
@@ -366,7 +366,7 @@ bool problems_is_ready(const struct subject *subject, struct text *ret_reason)
     struct gossip_stats stats;
     struct gossip_start start;
 
-    public.home = NULL; /* Anybody may ask this, and need not learn a path. */
+    public.home = nullptr; /* Anybody may ask this, and need not learn a path. */
     gossip_stats(subject->gossip, &stats);
     gossip_start_state(subject->gossip, &start);
     if (subject_has_left(subject))

@@ -12,7 +12,9 @@
 #include "gossip/format/renewal.h"
 #include "gossip/library/host.h"
 
-enum { KEY_SHOWN = 8, ALARMS_SHOWN = 5, ALARMS_LISTED = 100 };
+constexpr int KEY_SHOWN = 8;
+constexpr int ALARMS_SHOWN = 5;
+constexpr int ALARMS_LISTED = 100;
 
 static void add_key(const char *name, const uint8_t *key, struct text *text)
 {
@@ -38,7 +40,8 @@ static void describe_eviction(const struct subject *subject, const struct evicti
     bool is_removal =
         memcmp(eviction->key, gossip_identity_cluster(subject->identity), GOSSIP_KEY_SIZE) == 0;
 
-    add_signer(subject, eviction->has_issuer ? eviction->issuer : NULL, eviction->generation, text);
+    add_signer(subject, eviction->has_issuer ? eviction->issuer : nullptr, eviction->generation,
+               text);
     if (!is_removal) {
         text_add(text, " evicts ");
         add_key(members_name(subject, eviction->key), eviction->key, text);
@@ -67,11 +70,11 @@ void revocations_describe(const struct subject *subject, const uint8_t *bytes, s
     if (eviction_read(crypto, bytes, size, &eviction)) {
         describe_eviction(subject, &eviction, ret_text);
     } else if (renewal_read(crypto, bytes, size, &renewal)) {
-        add_signer(subject, NULL, renewal.generation - 1, ret_text);
+        add_signer(subject, nullptr, renewal.generation - 1, ret_text);
         text_add(ret_text, " renews itself to the key ");
         text_add_hex(ret_text, renewal.key, KEY_SHOWN);
     } else if (certificate_read(crypto, bytes, size, &certificate)) {
-        add_signer(subject, certificate.has_issuer ? certificate.issuer : NULL,
+        add_signer(subject, certificate.has_issuer ? certificate.issuer : nullptr,
                    certificate.generation, ret_text);
         text_add(ret_text, " admits ");
         add_key(certificate.name, certificate.key, ret_text);
@@ -82,7 +85,7 @@ void revocations_describe(const struct subject *subject, const uint8_t *bytes, s
 
 size_t revocations_add_lacking(const struct subject *subject, struct text *ret_text)
 {
-    size_t count = members_add_names(subject, members_lacks_revocation, NULL, ret_text);
+    size_t count = members_add_names(subject, members_lacks_revocation, nullptr, ret_text);
 
     if (count > 0)
         text_print(ret_text,
@@ -110,9 +113,9 @@ size_t revocations_add_alarms(const struct subject *subject, size_t label_width,
             advice_add(subject, "; " ALARM_ADVICE, SIZE_MAX, ret_text);
         text_add(ret_text, "\n");
     }
-    if (members_next(subject, members_has_overstepped, NULL, &(size_t){0})) {
+    if (members_next(subject, members_has_overstepped, nullptr, &(size_t){})) {
         colour_add(ret_text, subject->colour, COLOUR_BAD, "alarm ", label_width);
-        members_add_names(subject, members_has_overstepped, NULL, ret_text);
+        members_add_names(subject, members_has_overstepped, nullptr, ret_text);
         text_add(ret_text, " has signed a write beyond its limit, which was refused; no honest "
                            "node does that, so evict it\n");
         count++;
@@ -127,10 +130,10 @@ void revocations_put_alarms(const struct subject *subject, const char *key, stru
     json_open_list(ret_text, key);
     for (size_t i = 0;
          i < ALARMS_LISTED && gossip_alarm_get(subject->gossip, i, &record) == GOSSIP_OK; i++) {
-        struct text sentence = {0};
+        struct text sentence = {};
 
         revocations_describe(subject, record.bytes, record.size, &sentence);
-        json_put_text(ret_text, NULL, &sentence);
+        json_put_text(ret_text, nullptr, &sentence);
     }
     json_close_list(ret_text);
 }

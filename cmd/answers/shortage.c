@@ -11,16 +11,14 @@
 #include "gossip/library/host.h"
 #include "store/base/files.h"
 
-enum {
-    MIB = 1 << 20,
-    ADVISED_PERCENT = 30,
-    /* Values up to this part of a limit draw no warning, even if the limit is the least one. */
-    QUIET_PART = 5,
-    WORTH_PART = 16, /* A `prune` is worth naming if it frees this part of the store. */
-};
+constexpr int MIB = 1 << 20;
+constexpr int ADVISED_PERCENT = 30;
+/* Values up to this part of a limit draw no warning, even if the limit is the least one. */
+constexpr int QUIET_PART = 5;
+constexpr int WORTH_PART = 16; /* A `prune` is worth naming if it frees this part of the store. */
 
 /* A volume is low below a fifth of its size, but never with more than this. */
-#define LOW_MOST UINT64_C(4000000000)
+constexpr uint64_t LOW_MOST = UINT64_C(4000000000);
 
 static uint64_t low_of(struct shown_volume volume)
 {
@@ -151,7 +149,7 @@ struct shown_full shortage_explain(const struct subject *subject)
     struct gossip_room room;
 
     if (!subject_room(subject, &room))
-        room = (struct gossip_room){0};
+        room = (struct gossip_room){};
     if (host_store_files(subject->gossip, false) == STORE_FILES_STRANDED)
         return SHOWN_FULL(STRANDED, STRANDED_REMEDY);
     if (host_keeps_no_writes(subject->gossip))
@@ -225,7 +223,7 @@ const char *cause_of_low_disk(const struct subject *subject, struct telling *tel
 
     if (!subject_volume(subject, &volume) || !subject_room(subject, &room) ||
         !cause_is_disk_low(volume, &room))
-        return NULL;
+        return nullptr;
     text_print(&telling->cause, "the disk runs low: only %s of %s are free, and the store takes %s",
                units_write_size(volume.free).text, units_write_size(volume.size).text,
                units_write_size(room.files).text);
@@ -251,7 +249,7 @@ const char *cause_of_limit(const struct subject *subject, struct telling *tellin
     uint64_t advised;
 
     if (!subject_room(subject, &room))
-        return NULL;
+        return nullptr;
     if (room.borrowed > 0) {
         text_print(&telling->cause,
                    "the events of a fork and their copies do not fit into --store-max, so the node "
@@ -267,9 +265,9 @@ const char *cause_of_limit(const struct subject *subject, struct telling *tellin
         return "stop the node, and run `gossip compact{dir}`";
     }
     if (room.values + room.forks <= room.values_most / 5 * 4)
-        return NULL;
+        return nullptr;
     if (host_room(subject->gossip).others_in_the_way > 0)
-        return NULL; /* The values are not to blame, and cause_of_read_only() says what is. */
+        return nullptr; /* The values are not to blame, and cause_of_read_only() says what is. */
     text_print(&telling->cause, "values take about %s", units_write_size(room.values).text);
     if (room.forks > 0)
         text_print(&telling->cause, " and the events of forks %s",

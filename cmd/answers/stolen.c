@@ -10,7 +10,10 @@
 #include "gossip/library/host.h"
 
 /* The node does nothing else meanwhile, and a thief can write any number of events. */
-enum { READ_MAX = 16384, KEYS_MAX = 1000, LAST_MAX = 5, VALUE_SHOWN = 60 };
+constexpr int READ_MAX = 16384;
+constexpr int KEYS_MAX = 1000;
+constexpr int LAST_MAX = 5;
+constexpr int VALUE_SHOWN = 60;
 
 static void add_value(const uint8_t *data, size_t size, struct text *text)
 {
@@ -81,7 +84,7 @@ static int add_change(const struct subject *subject, const char *key,
 {
     struct gossip_query query = {.size = sizeof(query), .key = key, .partial = true};
     struct gossip_value value = {.size = sizeof(value)};
-    struct gossip_values *values = NULL;
+    struct gossip_values *values = nullptr;
     int result = gossip_values_open(subject->gossip, &query, &values);
 
     if (result >= 0)
@@ -90,19 +93,19 @@ static int add_change(const struct subject *subject, const char *key,
         text_add_escaped(text, key, strlen(key), TEXT_ESCAPE_TERMINAL);
         text_add(text, " will have");
     } else {
-        json_open(text, NULL);
+        json_open(text, nullptr);
         json_put_string(text, "key", key);
         json_open_list(text, "values");
     }
     while (result >= 0 && (result = gossip_values_next(values, &value)) > 0) {
-        struct text dot = {0};
+        struct text dot = {};
 
         if (plain) {
             text_add(text, value.index > 0 ? " and" : "");
             add_value(value.data, value.data_size, text);
         } else {
             names_add_dot(subject->names, value.dot, &dot);
-            json_put_text(text, NULL, &dot);
+            json_put_text(text, nullptr, &dot);
         }
     }
     if (plain) {
@@ -161,7 +164,7 @@ int stolen_add_changes(const struct subject *subject, const uint8_t key[GOSSIP_K
                        const struct gossip_vclock *kept, bool plain, struct text *text)
 {
     char name[GOSSIP_NAME_MAX + 1];
-    struct losses losses = {0};
+    struct losses losses = {};
     int error = find_losses(subject->gossip, kept, &losses);
 
     if (plain) {

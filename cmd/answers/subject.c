@@ -13,30 +13,30 @@
 
 const char *const reach_words[] = {
     [REACH_UNREACHED] = "unreached", [REACH_ALIVE] = "alive", [REACH_SILENT] = "silent",
-    [REACH_INDIRECT] = "indirect",   [REACH_LEFT] = "left",   NULL,
+    [REACH_INDIRECT] = "indirect",   [REACH_LEFT] = "left",   nullptr,
 };
 const char *const hold_words[] = {
     [GOSSIP_HOLD_NONE] = "none",
     [GOSSIP_HOLD_LACKS] = "lacks",
     [GOSSIP_HOLD_UNKNOWN] = "unknown",
     [GOSSIP_HOLD_OLD] = "old",
-    NULL,
+    nullptr,
 };
 const char *const gap_words[] = {
     [GOSSIP_GAP_NONE] = "none",       [GOSSIP_GAP_WAITING] = "waiting",
     [GOSSIP_GAP_TAKING] = "taking",   [GOSSIP_GAP_IGNORED] = "ignored",
     [GOSSIP_GAP_FORKED] = "forked",   [GOSSIP_GAP_UNABLE] = "unable",
-    [GOSSIP_GAP_UNSAVED] = "unsaved", NULL,
+    [GOSSIP_GAP_UNSAVED] = "unsaved", nullptr,
 };
 const char *const start_words[] = {[GOSSIP_START_READY] = "ready",
                                    [GOSSIP_START_ASKING] = "asking",
                                    [GOSSIP_START_FETCHING] = "fetching",
-                                   NULL};
+                                   nullptr};
 const char *const progress_words[] = {"caught-up", "following", "behind",  "stuck",
-                                      "budget",    "too-old",   "unheard", NULL};
-const char *const evidence_words[] = {"backup", "moved", "side", "events", "boot", NULL};
-const char *const link_words[] = {"unneeded", "connecting", "in-use", "failing", NULL};
-const char *const cut_words[] = {"eviction", "fork", NULL};
+                                      "budget",    "too-old",   "unheard", nullptr};
+const char *const evidence_words[] = {"backup", "moved", "side", "events", "boot", nullptr};
+const char *const link_words[] = {"unneeded", "connecting", "in-use", "failing", nullptr};
+const char *const cut_words[] = {"eviction", "fork", nullptr};
 
 bool subject_author(const struct subject *subject, uint32_t number,
                     struct gossip_author *ret_author)
@@ -56,7 +56,7 @@ bool subject_join(const struct subject *subject, size_t index, struct shown_join
 bool subject_seeks_cluster(const struct subject *subject)
 {
     return gossip_peer_count(subject->gossip) == 0 &&
-           subject_join(subject, 0, &(struct shown_join){0});
+           subject_join(subject, 0, &(struct shown_join){});
 }
 
 bool subject_member(const struct subject *subject, size_t index, struct gossip_member *ret_member)
@@ -74,7 +74,7 @@ static bool has_left(const struct subject *subject, size_t index)
 
 struct gossip_address subject_address(const struct subject *subject)
 {
-    struct gossip_address address = {0};
+    struct gossip_address address = {};
 
     if (subject->transport)
         subject->transport->ops->address(subject->transport, &address);
@@ -143,7 +143,7 @@ bool subject_is_former(const struct subject *subject, size_t index, const struct
 
 struct peer_counts subject_count_peers(const struct subject *subject)
 {
-    struct peer_counts counts = {0};
+    struct peer_counts counts = {};
     struct gossip_peer peer;
 
     for (size_t i = 0; host_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++) {
@@ -216,7 +216,7 @@ static uint64_t last_hlc(const struct subject *subject, uint32_t number,
 
 const char *subject_author_of(const struct subject *subject, const uint8_t key[GOSSIP_KEY_SIZE])
 {
-    const char *name = NULL;
+    const char *name = nullptr;
     uint64_t newest = 0;
     struct gossip_author author;
 
@@ -246,7 +246,7 @@ const char *event_kind_word(uint64_t kind)
     case GOSSIP_EVENT_LEAVE:
         return "leave";
     default:
-        return NULL;
+        return nullptr;
     }
 }
 
@@ -331,7 +331,7 @@ int subject_peer(const struct subject *subject, size_t index, struct shown_peer 
     shown.round_trip_ms = gossip_peer_round_trip_ms(subject->gossip, index);
     shown.has_stopped = host_has_stopped(subject->gossip, index);
     shown.author = subject_author_of(subject, member->key);
-    shown.progress = health_of(subject, index, &health) ? progress_words[health.progress] : NULL;
+    shown.progress = health_of(subject, index, &health) ? progress_words[health.progress] : nullptr;
     *ret_peer = shown;
     return GOSSIP_OK;
 }
@@ -363,7 +363,8 @@ bool subject_holds_cluster_key(const struct subject *subject)
 /* A few of the newest events stand for all: to add them up would read them all. */
 uint64_t subject_kept_for(const struct subject *subject, const struct gossip_member *member)
 {
-    enum { SAMPLES = 4, ROW_BYTES = 100 };
+    constexpr int SAMPLES = 4;
+    constexpr int ROW_BYTES = 100;
     uint64_t events = member->hold == GOSSIP_HOLD_NONE ? 0 : subject_events_kept(subject);
     uint64_t last = gossip_last_delivery(subject->gossip);
     uint64_t bytes = 0;
@@ -419,5 +420,5 @@ struct shown_sender subject_sender(const struct gossip *gossip, uint64_t deliver
     bool is_pulled = false;
     const struct gossip_address *address = host_sender(gossip, delivery, &is_pulled);
 
-    return (struct shown_sender){address, !address ? NULL : is_pulled ? "exchange" : "push"};
+    return (struct shown_sender){address, !address ? nullptr : is_pulled ? "exchange" : "push"};
 }

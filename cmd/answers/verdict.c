@@ -5,7 +5,7 @@
 #include "cmd/base/colour.h"
 #include "cmd/base/json_writer.h"
 
-enum { MEMBERS_SHOWN = 5 };
+constexpr int MEMBERS_SHOWN = 5;
 
 enum verdict_level { VERDICT_OK, VERDICT_WARNING, VERDICT_PROBLEM };
 
@@ -23,7 +23,7 @@ static void find(const struct subject *subject, struct verdict *ret_verdict)
 {
     enum finding kind;
 
-    *ret_verdict = (struct verdict){0};
+    *ret_verdict = (struct verdict){};
     problems_look(subject, ret_verdict->has);
     kind = ret_verdict->foremost = finding_foremost(subject, ret_verdict->has);
     if (kind == FINDINGS)

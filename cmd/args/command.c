@@ -29,7 +29,7 @@ void command_line_refuse(struct command_line *line, const char *format, ...)
 {
     va_list arguments;
     char message[512];
-    struct text escaped = {0};
+    struct text escaped = {};
 
     va_start(arguments, format);
     vsnprintf(message, sizeof(message), format, arguments);
@@ -67,7 +67,7 @@ static const struct command_option *find_exact(const struct command *command, co
 {
     const struct command_option *option;
 
-    for (size_t i = 0; (option = option_at(command, i)) != NULL; i++)
+    for (size_t i = 0; (option = option_at(command, i)) != nullptr; i++)
         if (strlen(option->name) == size && memcmp(option->name, name, size) == 0)
             break;
     return option;
@@ -78,21 +78,21 @@ const struct command_option *command_find_option(const struct command *command, 
 {
     const struct command_option *option = find_exact(command, name, size);
 
-    return option == &help || option == &json ? NULL : option;
+    return option == &help || option == &json ? nullptr : option;
 }
 
 /* The only option that begins with start; NULL if none does, or several do. */
 static const struct command_option *find_abbreviated(const struct command *command,
                                                      const char *start, size_t size)
 {
-    const struct command_option *found = NULL;
+    const struct command_option *found = nullptr;
     const struct command_option *option;
 
-    for (size_t i = 0; (option = option_at(command, i)) != NULL; i++) {
+    for (size_t i = 0; (option = option_at(command, i)) != nullptr; i++) {
         if (strncmp(option->name, start, size) != 0)
             continue;
         if (found)
-            return NULL;
+            return nullptr;
         found = option;
     }
     return found;
@@ -112,7 +112,7 @@ static const struct command_option *find_named(const struct command_line *line, 
     if (strcmp(word, "-v") == 0)
         return find_exact(line->command, "verbose", strlen("verbose"));
     if (word[1] != '-')
-        return command_is_help(word) && !line->is_of_program ? &help : NULL;
+        return command_is_help(word) && !line->is_of_program ? &help : nullptr;
     if (line->is_of_program)
         return command_find_option(line->command, word + 2, size);
     option = find_exact(line->command, word + 2, size);
@@ -130,10 +130,10 @@ static bool refuse_ambiguous(struct command_line *line, const char *word)
 {
     size_t size = word[1] == '-' && !line->is_of_program ? strcspn(word + 2, "=") : 0;
     const struct command_option *option;
-    struct text names = {0};
+    struct text names = {};
     size_t count = 0;
 
-    for (size_t i = 0; size > 0 && (option = option_at(line->command, i)) != NULL; i++) {
+    for (size_t i = 0; size > 0 && (option = option_at(line->command, i)) != nullptr; i++) {
         if (strncmp(option->name, word + 2, size) == 0)
             text_print(&names, "%s--%s", count++ > 0 ? ", " : "", option->name);
     }
@@ -170,7 +170,7 @@ static bool refuse_secret(struct command_line *line, const struct command_option
 
 static void refuse_option(struct command_line *line, const char *word)
 {
-    const char *meant = find_named(line, word) ? NULL : nearest_option(line->command, word);
+    const char *meant = find_named(line, word) ? nullptr : nearest_option(line->command, word);
     bool is_prefix = strstr(word, "-prefix") || strstr(word, "-recurse");
     int shown =
         (int)least(strcspn(word, word[1] == '-' ? "=" : ""), 40); /* A value may be a secret. */
@@ -237,7 +237,7 @@ static bool is_option(const struct command_line *line, const char *word)
 static bool read_option(struct command_line *line, char *word)
 {
     const struct command_option *option = find_named(line, word);
-    char *value = word[1] == '-' ? strchr(word, '=') : NULL;
+    char *value = word[1] == '-' ? strchr(word, '=') : nullptr;
 
     if (!option || (value && !option->value && !(line->has_settings && option->read)))
         refuse_option(line, word);
@@ -253,7 +253,10 @@ static bool read_option(struct command_line *line, char *word)
                             "join the two with =",
                             word, (int)strcspn(*line->words, "="), *line->words);
     else
-        command_line_set(line, option, value ? value + 1 : option->value ? *line->words++ : NULL);
+        command_line_set(line, option,
+                         value           ? value + 1
+                         : option->value ? *line->words++
+                                         : nullptr);
     return !line->ended && option != &json;
 }
 
@@ -263,9 +266,9 @@ bool command_line_next(struct command_line *line)
     bool has_options = true;
 
     if (!line->arguments) {
-        const char *directory = line->is_of_program ? NULL : getenv("GOSSIP_DIR");
+        const char *directory = line->is_of_program ? nullptr : getenv("GOSSIP_DIR");
 
-        line->directory = directory && *directory ? directory : NULL;
+        line->directory = directory && *directory ? directory : nullptr;
         line->arguments = line->words;
     }
     while (!line->ended && *line->words) {
@@ -290,7 +293,7 @@ bool command_line_next(struct command_line *line)
             return true;
         }
     }
-    line->arguments[line->count] = NULL;
+    line->arguments[line->count] = nullptr;
     return false;
 }
 
@@ -311,7 +314,7 @@ bool command_line_read(struct command_line *line, void *fields)
 
 void command_line_refuse_form(struct command_line *line, const char *expected)
 {
-    struct text found = {0};
+    struct text found = {};
 
     for (int i = 0; i < line->count; i++)
         text_print(&found, "%s%.60s%s", i == 0 ? "; the arguments are \"" : " ", line->arguments[i],
@@ -321,7 +324,7 @@ void command_line_refuse_form(struct command_line *line, const char *expected)
 }
 
 /* A word of this length may be a line of an invitation. */
-static constexpr size_t WRAPPED_LEAST = 12;
+constexpr size_t WRAPPED_LEAST = 12;
 
 /* Quotes the first form of the usage, in one line. */
 static void refuse_arguments(struct command_line *line, int maximum)

@@ -60,7 +60,7 @@ struct command {
     struct command_request request;
 };
 
-enum { COMMAND_OPTIONS_MAX = 64 };
+constexpr int COMMAND_OPTIONS_MAX = 64;
 
 /* All verbs, in the order in which a new user needs them, and their number. */
 extern const struct command *const commands[];

@@ -4,7 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { HELP_WIDTH = 88, OPTION_WIDTH_MAX = 24 };
+constexpr int HELP_WIDTH = 88;
+constexpr int OPTION_WIDTH_MAX = 24;
 
 /* Prints text wrapped at HELP_WIDTH, and indents all lines but the first. */
 static void print_wrapped(const char *text, int indent)
@@ -83,7 +84,7 @@ const char *command_dir_text(const struct command *command)
 
 void command_help(const struct command *command)
 {
-    struct text usage = {0};
+    struct text usage = {};
     const struct command_option json = {.name = "json", .text = command_json_text(command)};
     const struct command_option dir = {
         .name = "dir", .value = "D", .text = command_dir_text(command)};

@@ -13,7 +13,7 @@ static const char *absolute_path(const char *variable)
 {
     const char *path = getenv(variable);
 
-    return path && *path == '/' ? path : NULL;
+    return path && *path == '/' ? path : nullptr;
 }
 
 const char *default_directory(void)
@@ -24,9 +24,9 @@ const char *default_directory(void)
     int size;
 
     if (!base)
-        return NULL;
+        return nullptr;
     size = snprintf(path, sizeof(path), "%s%s/gossip", base, data ? "" : "/.local/share");
-    return (size_t)size < sizeof(path) ? path : NULL;
+    return (size_t)size < sizeof(path) ? path : nullptr;
 }
 
 const char *default_name(void)

@@ -7,7 +7,8 @@
 #include "gossip/base/typed.h"
 #include "transport/address.h"
 
-enum { LINE_MAX_SIZE = 256, WORD_MAX = 64 };
+constexpr int LINE_MAX_SIZE = 256;
+constexpr int WORD_MAX = 64;
 
 /* The rest of a line, and the current word. */
 struct words {
@@ -57,7 +58,7 @@ static bool read_peer(const char *text, struct fault *fault)
     char whole[WORD_MAX + 3];
     const char *reason;
     const char *last = strrchr(text, ']');
-    bool has_port = strchr(last ? last : text, ':') != NULL;
+    bool has_port = strchr(last ? last : text, ':') != nullptr;
 
     fault->is_any_peer = strcmp(text, "*") == 0;
     if (fault->is_any_peer)
@@ -98,7 +99,7 @@ static const char *read_fault(struct words *words, struct fault *fault)
 {
     bool is_both = strcmp(words->word, "both") == 0;
 
-    *fault = (struct fault){0};
+    *fault = (struct fault){};
     fault->is_in = is_both || strcmp(words->word, "in") == 0;
     fault->is_out = is_both || strcmp(words->word, "out") == 0;
     if (!fault->is_in && !fault->is_out)
@@ -109,7 +110,7 @@ static const char *read_fault(struct words *words, struct fault *fault)
         if (!read_effect(words, fault))
             return "cut, latency or jitter with a time (20ms, 2s, up to 60s), loss or duplicate "
                    "with a share (5%)";
-    return NULL;
+    return nullptr;
 }
 
 static void explain(size_t number, const char *word, const char *expected, struct text *text)

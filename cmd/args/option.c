@@ -44,7 +44,7 @@ static const char *word_at(const char *words, unsigned index)
 
 bool option_find_word(struct command_line *line, unsigned *ret_index)
 {
-    struct text all = {0};
+    struct text all = {};
     const char *word;
 
     for (unsigned i = 0; *(word = word_at(line->option->words, i)); i++) {

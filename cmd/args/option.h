@@ -8,7 +8,6 @@
 #include "cmd/base/text.h"
 #include "cmd/base/units.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -40,13 +40,13 @@ bool rights_read(const char *text, unsigned *ret_rights)
 
 const char *rights_to_put_out(unsigned rights)
 {
-    return (rights & GOSSIP_RIGHT_EVICT) == 0 ? NULL : rights_text(rights & GOSSIP_RIGHT_REMOVE);
+    return (rights & GOSSIP_RIGHT_EVICT) == 0 ? nullptr : rights_text(rights & GOSSIP_RIGHT_REMOVE);
 }
 
 const char *rights_warning(unsigned rights)
 {
     if ((rights & GOSSIP_RIGHT_REMOVE) != GOSSIP_RIGHT_EVICT)
-        return NULL;
+        return nullptr;
     return "a key with the right to evict stays dangerous for ever, also once it is out; prefer "
            "--rights remove, and evict with --cluster KEYFILE";
 }

@@ -24,7 +24,7 @@ const char *service_name(const char *path)
 
     return strncmp(path, SERVICE_HOME "/", size) == 0 && path[size] && !strchr(path + size, '/')
                ? path + size
-               : NULL;
+               : nullptr;
 }
 
 const char *service_start_step(const char *path)
@@ -47,10 +47,10 @@ const char *service_start_step(const char *path)
 static void find_names(const char *prefix, const char *suffix, struct services *services)
 {
     char pattern[128];
-    glob_t found = {0};
+    glob_t found = {};
 
     snprintf(pattern, sizeof(pattern), "%s*%s", prefix, suffix);
-    if (glob(pattern, 0, NULL, &found) == 0) {
+    if (glob(pattern, 0, nullptr, &found) == 0) {
         const char *name = found.gl_pathv[0] + strlen(prefix);
 
         services->count = found.gl_pathc;
@@ -76,7 +76,7 @@ static bool is_one_of(const struct command_line *line, const char *const *verbs)
 {
     while (*verbs && strcmp(*verbs, line->command->name) != 0)
         verbs++;
-    return *verbs != NULL;
+    return *verbs != nullptr;
 }
 
 /* Part of a node counts too, since its own errors say more. */
@@ -98,7 +98,7 @@ static bool is_in_use(const char *directory)
     char path[PATH_MAX + NAME_MAX];
 
     snprintf(path, sizeof(path), "%s/" DIRECTORY_STORE ".lock", directory);
-    return lock_find_holder(path, &(long){0});
+    return lock_find_holder(path, &(long){});
 }
 
 static void refuse(struct command_line *line, const struct services *services)
@@ -121,10 +121,10 @@ static void refuse(struct command_line *line, const struct services *services)
 
 bool service_takes_over(struct command_line *line, const char *usual)
 {
-    static const char *const makers[] = {"init", "join", NULL};
+    static const char *const makers[] = {"init", "join", nullptr};
     static const char *const readers[] = {"status", "top", "peers",    "members", "clock",
                                           "log",    "get", "keys",     "view",    "watch",
-                                          "wait",   "key", "relation", NULL};
+                                          "wait",   "key", "relation", nullptr};
     static struct services services; /* line->directory may point into it. */
 
     services = find_services();

@@ -12,12 +12,12 @@
 #include "gossip/base/typed.h"
 #include "gossip/gossip.h"
 
-enum { FILE_MAX = 65536, NAME_SIZE = 40, ORIGIN_COLUMN = 36 };
+constexpr int FILE_MAX = 65536;
+constexpr int NAME_SIZE = 40;
+constexpr int ORIGIN_COLUMN = 36;
 
-void settings_read_file(struct command_line *line, void *field)
+void settings_read_file(struct command_line *, void *)
 {
-    (void)line;
-    (void)field;
 }
 
 static bool reserve(struct settings *settings, size_t more)
@@ -26,7 +26,7 @@ static bool reserve(struct settings *settings, size_t more)
         array_reserve(settings->items, &settings->capacity, settings->count + more, sizeof(*items));
 
     settings->items = items ? items : settings->items;
-    return items != NULL;
+    return items != nullptr;
 }
 
 static int no_memory(void)
@@ -38,10 +38,10 @@ static int no_memory(void)
 /* Adds line's last option. A relative path in a file begins at that file's directory. */
 static int add(struct settings *settings, const struct command_line *line)
 {
-    const char *slash = line->file ? strrchr(line->file, '/') : NULL;
+    const char *slash = line->file ? strrchr(line->file, '/') : nullptr;
     bool is_path = line->option->offers == OFFER_FILE || line->option->offers == OFFER_DIRECTORY;
     struct setting setting = {line->option, .file = line->file, .line_number = line->line_number};
-    struct text value = {0};
+    struct text value = {};
 
     if (!reserve(settings, 1))
         return no_memory();
@@ -49,8 +49,8 @@ static int add(struct settings *settings, const struct command_line *line)
         if (slash && is_path && *line->value && *line->value != '/')
             text_add_bytes(&value, line->file, (size_t)(slash + 1 - line->file));
         text_add(&value, line->value);
-        setting.value = value.failed ? NULL : strdup(value.data ? value.data : "");
-        setting.copy = setting.value ? strdup(setting.value) : NULL;
+        setting.value = value.failed ? nullptr : strdup(value.data ? value.data : "");
+        setting.copy = setting.value ? strdup(setting.value) : nullptr;
         text_clear(&value);
     }
     settings->items[settings->count++] = setting;
@@ -103,17 +103,17 @@ static void cut_rest(char *text)
 static char *cut_value(char *text)
 {
     char *value = skip_blanks(text);
-    char *end = *value == '"' || *value == '\'' ? strchr(value + 1, *value) : NULL;
+    char *end = *value == '"' || *value == '\'' ? strchr(value + 1, *value) : nullptr;
 
     if (!end) {
         cut_rest(text);
-        return *value == '"' || *value == '\'' || strncmp(value, "\xe2\x80", 2) == 0 ? NULL
+        return *value == '"' || *value == '\'' || strncmp(value, "\xe2\x80", 2) == 0 ? nullptr
                : *text                                                               ? value
                                                                                      : text;
     }
     *end++ = '\0';
     end = skip_blanks(end);
-    return *end == '\0' || *end == '#' ? value + 1 : NULL;
+    return *end == '\0' || *end == '#' ? value + 1 : nullptr;
 }
 
 /* Returns whether text has set line->option. */
@@ -123,7 +123,7 @@ static bool read_line(struct command_line *line, char *text)
     char *equals = name + strcspn(name, "=#");
     bool has_value = *equals == '=';
     const struct command_option *option;
-    char *value = NULL;
+    char *value = nullptr;
 
     if (*name == '#' || *name == '\0')
         return false;
@@ -172,7 +172,7 @@ static int read_text(struct settings *settings, struct command_line *line, char 
 
 static int read_file(struct settings *settings, struct command_line *line, const char *path)
 {
-    struct text text = {0};
+    struct text text = {};
     int error = text_file_read(path, FILE_MAX, "name a configuration file", &text);
 
     if (error == GOSSIP_OK &&
@@ -197,8 +197,8 @@ static bool is_reset(const struct setting *setting)
 /* Goes from the strongest setting to the weakest. */
 static void choose(struct settings *settings, const struct command *command)
 {
-    const struct setting *last[COMMAND_OPTIONS_MAX + 1] = {0};
-    bool is_closed[COMMAND_OPTIONS_MAX + 1] = {0};
+    const struct setting *last[COMMAND_OPTIONS_MAX + 1] = {};
+    bool is_closed[COMMAND_OPTIONS_MAX + 1] = {};
 
     for (size_t i = settings->count; i-- > 0;) {
         struct setting *setting = &settings->items[i];
@@ -243,13 +243,13 @@ static int apply(struct settings *settings, struct command_line *line, void *fie
 static int try_value(struct command_line *line, size_t size)
 {
     void *unused = calloc(1, size);
-    char *copy = line->value ? strdup(line->value) : NULL;
+    char *copy = line->value ? strdup(line->value) : nullptr;
     bool has_memory = unused && (copy || !line->value);
 
     line->value = copy;
     if (has_memory && line->option != &command_option_dir)
         command_line_take(line, unused);
-    line->value = NULL;
+    line->value = nullptr;
     free(copy);
     free(unused);
     return has_memory ? GOSSIP_OK : no_memory();
@@ -257,7 +257,7 @@ static int try_value(struct command_line *line, size_t size)
 
 int settings_read(struct settings *settings, struct command_line *line, void *fields, size_t size)
 {
-    struct settings typed = {0};
+    struct settings typed = {};
     int error = GOSSIP_OK;
 
     line->has_settings = true;
@@ -281,7 +281,7 @@ int settings_read(struct settings *settings, struct command_line *line, void *fi
     choose(settings, line->command);
     if (error == GOSSIP_OK)
         error = apply(settings, line, fields, size);
-    line->file = NULL;
+    line->file = nullptr;
     return error;
 }
 
@@ -341,7 +341,7 @@ void settings_print(const struct settings *settings, const struct command_line *
         text_add(text, line->has_default_directory ? "# default\n" : "# GOSSIP_DIR\n");
     }
     for (const struct command_option *option = line->command->options; option->name; option++) {
-        struct text value = {0};
+        struct text value = {};
 
         if (!may_stand_in_file(option) || print_given(settings, option, text))
             continue;
@@ -368,5 +368,5 @@ void settings_clear(struct settings *settings)
     }
     free(settings->items);
     free(settings->completed);
-    *settings = (struct settings){0};
+    *settings = (struct settings){};
 }

@@ -19,7 +19,7 @@ void token_write(const uint8_t cluster[GOSSIP_KEY_SIZE], struct token_entry *ent
 
 bool token_is(const char *text)
 {
-    return strchr(text, ':') == NULL;
+    return strchr(text, ':') == nullptr;
 }
 
 static void explain_other_kind(const char *text, struct text *ret_explanation)

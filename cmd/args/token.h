@@ -7,7 +7,6 @@
 #include "cmd/base/text.h"
 #include "gossip/format/token.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -123,7 +123,7 @@ static const char *read_point(const char *text, uint64_t *ret_ms)
     }
     ms = ((int64_t)timegm(&parts) - offset) * 1000 + fraction;
     *ret_ms = ms > 0 ? (uint64_t)ms : 0;
-    return NULL;
+    return nullptr;
 }
 
 const char *when_read(const char *text, uint64_t now_ms, uint64_t *ret_ms)
@@ -139,7 +139,7 @@ const char *when_read(const char *text, uint64_t now_ms, uint64_t *ret_ms)
     fault = units_read(text, strlen(text), MEASURE_TIME, 0, &ago);
     /* More days than units_read() takes mean "ever". */
     if (fault && digits > 0 && digits <= 10 && strcmp(text + digits, "d") == 0) {
-        fault = NULL;
+        fault = nullptr;
         ago = UINT64_MAX;
     }
     if (!fault)

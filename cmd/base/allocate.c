@@ -1,7 +1,6 @@
 #include "cmd/base/allocate.h"
 
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +12,7 @@ void room_set_library(void)
     is_library = true;
 }
 
-static _Noreturn void give_up(size_t size)
+[[noreturn]] static void give_up(size_t size)
 {
     fprintf(stderr, "gossip lab: no memory for %zu bytes: run fewer nodes or events\n", size);
     if (is_library)
@@ -31,7 +30,7 @@ void *room_for(void *items, size_t *capacity, size_t count, size_t size)
     while (wider < count)
         wider *= 2;
     room = realloc(items, wider * size);
-    if (room == NULL)
+    if (room == nullptr)
         give_up(wider * size);
     memset(room + *capacity * size, 0, (wider - *capacity) * size);
     *capacity = wider;
@@ -42,7 +41,7 @@ void *room_new(size_t size)
 {
     void *room = calloc(1, size);
 
-    if (room == NULL)
+    if (room == nullptr)
         give_up(size);
     return room;
 }
@@ -58,7 +57,7 @@ char *room_copy(const void *data, size_t size)
 
 char *room_string(const char *string)
 {
-    return string ? room_copy(string, strlen(string)) : NULL;
+    return string ? room_copy(string, strlen(string)) : nullptr;
 }
 
 char *room_print(const char *format, ...)

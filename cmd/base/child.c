@@ -55,7 +55,7 @@ static pid_t start(const char *program, const char *const *arguments, int space,
     if (pid != 0)
         return pid;
     child_signals(&signals);
-    sigprocmask(SIG_UNBLOCK, &signals, NULL);
+    sigprocmask(SIG_UNBLOCK, &signals, nullptr);
     if (is_command)
         signals_restore_for_command();
     setpgid(0, 0);
@@ -71,7 +71,7 @@ static pid_t start(const char *program, const char *const *arguments, int space,
 
 pid_t child_start(const char *const *arguments, const char *log, int death)
 {
-    return start(NULL, arguments, -1, log, death, false);
+    return start(nullptr, arguments, -1, log, death, false);
 }
 
 pid_t child_start_program(const char *program, const char *const *arguments, int space,
@@ -105,7 +105,7 @@ static void show_log(const char *path)
     FILE *file = fopen(path, "re");
 
     while (file && fgets(line, sizeof(line), file)) {
-        struct text escaped = {0};
+        struct text escaped = {};
 
         line[strcspn(line, "\n")] = '\0';
         text_add_escaped(&escaped, line, strlen(line), TEXT_ESCAPE_TERMINAL);
@@ -126,14 +126,14 @@ enum exit_code child_complain(const char *verb, const char *what, const char *lo
 enum exit_code child_init(const char *verb, const char *directory, const char *name,
                           const char *cluster, const char *log)
 {
-    return child_init_with(NULL, verb, directory, name, cluster, log);
+    return child_init_with(nullptr, verb, directory, name, cluster, log);
 }
 
 enum exit_code child_init_with(const char *program, const char *verb, const char *directory,
                                const char *name, const char *cluster, const char *log)
 {
-    const char *arguments[] = {"gossip", "init", "--dir", directory, "--name",
-                               name,     NULL,   NULL,    NULL};
+    const char *arguments[] = {"gossip", "init",  "--dir", directory, "--name",
+                               name,     nullptr, nullptr, nullptr};
     pid_t pid;
 
     if (cluster) {
@@ -172,11 +172,8 @@ enum exit_code child_make_place(const char *verb, const char *prefix, char **ret
     return EXIT_OK;
 }
 
-static int remove_one(const char *path, const struct stat *status, int kind, struct FTW *place)
+static int remove_one(const char *path, const struct stat *, int, struct FTW *)
 {
-    (void)status;
-    (void)kind;
-    (void)place;
     return remove(path) == 0 || errno == ENOENT ? 0 : -1;
 }
 

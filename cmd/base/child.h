@@ -10,7 +10,7 @@
 #include <signal.h>
 #include <sys/types.h>
 
-enum { CHILD_PATH_SIZE = 4096 };
+constexpr int CHILD_PATH_SIZE = 4096;
 
 /* SIGINT, SIGTERM and SIGHUP, which end the command, and SIGCHLD, which reports an ended child. A
  * process that starts children must block them; the children unblock them. */

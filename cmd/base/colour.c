@@ -4,7 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { LABEL_WIDTH = 12 };
+constexpr int LABEL_WIDTH = 12;
 
 bool colour_is_wanted(int descriptor)
 {

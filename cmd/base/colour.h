@@ -7,8 +7,6 @@
 
 #include "cmd/base/text.h"
 
-#include <stdbool.h>
-
 enum colour {
     COLOUR_NONE,
     COLOUR_HEADING, /* Bold: headings, labels, and the main word of an answer. */

@@ -58,5 +58,5 @@ void counts_merge(struct counts *counts, const struct counts *other)
 void counts_clear(struct counts *counts)
 {
     free(counts->items);
-    *counts = (struct counts){0};
+    *counts = (struct counts){};
 }

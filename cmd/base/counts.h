@@ -5,7 +5,6 @@
 #ifndef CMD_COUNTS_H
 #define CMD_COUNTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

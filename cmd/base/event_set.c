@@ -40,7 +40,7 @@ void event_set_copy(struct event_set *set, const struct event_set *other)
 void event_set_clear(struct event_set *set)
 {
     free(set->words);
-    *set = (struct event_set){0};
+    *set = (struct event_set){};
 }
 
 uint32_t event_set_missing(const struct event_set *a, const struct event_set *b, uint32_t first)

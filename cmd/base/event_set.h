@@ -4,7 +4,6 @@
 #ifndef CMD_EVENT_SET_H
 #define CMD_EVENT_SET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -57,7 +57,7 @@ enum exit_code exit_for(int error)
     return EXIT_NO;
 }
 
-static _Thread_local struct {
+static thread_local struct {
     char *line;
     size_t size;
 } kept;
@@ -72,7 +72,7 @@ void complain_into(char *ret_line, size_t size)
  * memory, such bytes become question marks. */
 static void print_escaped(char *message, const char *priority)
 {
-    struct text escaped = {0};
+    struct text escaped = {};
 
     for (const char *line = message; *line;) {
         size_t length = strcspn(line, "\n");
@@ -100,7 +100,7 @@ __attribute__((format(printf, 2, 0))) static void say(bool is_error, const char 
     ticker_erase();
     va_copy(copy, arguments);
     if (vasprintf(&message, format, copy) < 0)
-        message = NULL;
+        message = nullptr;
     va_end(copy);
     vsnprintf(short_of_memory, sizeof(short_of_memory), format, arguments);
     secrets_hide(message ? message : short_of_memory);

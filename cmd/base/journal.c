@@ -12,10 +12,10 @@ static const char *read_number(const char *text, char end, uintmax_t *ret_number
     char *rest;
 
     if (*text < '0' || *text > '9')
-        return NULL;
+        return nullptr;
     errno = 0;
     *ret_number = strtoumax(text, &rest, 10);
-    return errno == 0 && *rest == end ? rest + 1 : NULL;
+    return errno == 0 && *rest == end ? rest + 1 : nullptr;
 }
 
 /* $JOURNAL_STREAM alone proves nothing: a process inherits it even if its output goes elsewhere. So

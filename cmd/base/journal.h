@@ -5,8 +5,6 @@
 #ifndef CMD_JOURNAL_H
 #define CMD_JOURNAL_H
 
-#include <stdbool.h>
-
 /* Whether descriptor writes to the journal. */
 bool journal_reads(int descriptor);
 

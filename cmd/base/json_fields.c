@@ -7,7 +7,7 @@ void json_put_address(struct text *text, const char *key, const struct gossip_ad
     char written[GOSSIP_ADDRESS_TEXT_MAX];
 
     gossip_address_to_text(address, written);
-    json_put_string(text, key, address->port != 0 ? written : NULL);
+    json_put_string(text, key, address->port != 0 ? written : nullptr);
 }
 
 static void put_field(struct text *text, const struct json_field *field, const void *member)

@@ -6,7 +6,7 @@
 #include "gossip/base/base64.h"
 #include "gossip/base/utf8.h"
 
-enum { ESCAPE_SIZE = 16 };
+constexpr int ESCAPE_SIZE = 16;
 
 /* The number of bytes at the start of data that stand for themselves. */
 static size_t count_plain(const uint8_t *data, size_t size)
@@ -40,7 +40,7 @@ static size_t write_unit(uint32_t unit, char *ret_text)
 static size_t write_escape(uint32_t point, char ret_text[ESCAPE_SIZE])
 {
     static const char named[] = "\n\t\r\b\f\"\\";
-    const char *found = point > 0 && point < 0x80 ? strchr(named, (int)point) : NULL;
+    const char *found = point > 0 && point < 0x80 ? strchr(named, (int)point) : nullptr;
 
     if (found) {
         ret_text[0] = '\\';
@@ -81,10 +81,10 @@ bool json_escape(struct text *text, const void *data, size_t size, size_t maximu
 
 static void add_string(struct text *text, const void *data, size_t size)
 {
-    struct text shown = {0};
+    struct text shown = {};
     char *room;
 
-    if (count_plain(data, size) == size && (room = text_extend(text, size + 2)) != NULL) {
+    if (count_plain(data, size) == size && (room = text_extend(text, size + 2)) != nullptr) {
         room[0] = room[size + 1] = '"';
         if (size > 0)
             memcpy(room + 1, data, size);
@@ -177,7 +177,7 @@ void json_put_base64(struct text *text, const char *key, const uint8_t *data, si
 
     json_put_key(text, key);
     text_add_char(text, '"');
-    if ((room = text_extend(text, base64_size(size, BASE64_PADDED) - 1)) != NULL)
+    if ((room = text_extend(text, base64_size(size, BASE64_PADDED) - 1)) != nullptr)
         base64_write(data, size, BASE64_PADDED, room);
     text_add_char(text, '"');
 }

@@ -11,7 +11,7 @@ int kernel_open_process(pid_t pid)
 void kernel_close_from(int first)
 {
     /* The kernel's usual maximum. Containers may allow a billion, which would take minutes. */
-    enum { DESCRIPTORS_MAX = 1 << 20 };
+    constexpr int DESCRIPTORS_MAX = 1 << 20;
     long limit = sysconf(_SC_OPEN_MAX);
 
     if (syscall(SYS_close_range, first, ~0U, 0) == 0) /* Linux has it from 5.9 on. */

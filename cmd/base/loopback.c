@@ -29,14 +29,14 @@ const char *loopback_read(const char *text, struct gossip_address *ret_address)
         return "others could reach it; only a loopback address will do, as 127.0.0.1:9464 or "
                "[::1]:9464";
     *ret_address = address;
-    return NULL;
+    return nullptr;
 }
 
 /* Whether text, an address without brackets, is a loopback address. */
 static bool is_loopback(int family, const char *text)
 {
     static const uint8_t mapped[12] = {[10] = 0xff, [11] = 0xff};
-    struct gossip_address address = {{0}, 0};
+    struct gossip_address address = {{}, 0};
 
     if (family == AF_INET6)
         return inet_pton(AF_INET6, text, address.ip) == 1 && address_is_loopback(&address);

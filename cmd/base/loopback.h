@@ -7,8 +7,6 @@
 #include "cmd/base/exit.h"
 #include "gossip/transport.h"
 
-#include <stdbool.h>
-
 /* Reads "ADDR:PORT", where ADDR must be a loopback address. Returns NULL, or the reason
  * for an error message. */
 const char *loopback_read(const char *text, struct gossip_address *ret_address);

@@ -32,17 +32,17 @@ static bool lacks_route(const struct gossip_address *address)
 const struct obstacle *obstacle_find(const struct gossip_address *bound,
                                      const struct gossip_address *addresses, size_t count)
 {
-    const struct obstacle *found = NULL;
+    const struct obstacle *found = nullptr;
 
     for (const struct gossip_address *address = addresses; address < addresses + count; address++) {
         if (address->port == 0 || address_is_loopback(address) || address_is_stream(address))
-            return NULL;
+            return nullptr;
         if (address_is_loopback(bound) && loopback_lacks_address(address))
             found = &of_loopback;
         else if (lacks_route(address))
             found = &of_route;
         else
-            return NULL;
+            return nullptr;
     }
     return found;
 }

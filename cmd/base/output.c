@@ -15,7 +15,7 @@ static enum exit_code create(const char *path, mode_t mode, struct output *ret_o
 {
     int file;
 
-    *ret_output = (struct output){0};
+    *ret_output = (struct output){};
     if (strcmp(path, "-") == 0)
         return EXIT_OK;
     file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC | O_NOCTTY, mode);
@@ -74,7 +74,7 @@ enum exit_code output_print(struct text *text)
     if (text->failed)
         complain("no memory to show the result; free some");
     else
-        code = output_write(&(struct output){0}, text->data, text->size);
+        code = output_write(&(struct output){}, text->data, text->size);
     text_clear(text);
     return code;
 }
@@ -89,7 +89,7 @@ enum exit_code output_finish(struct output *output, enum exit_code code)
         code = complain_of_system("cannot write to", output->path, "check the disk and try again");
     if (code != EXIT_OK && unlink(output->path) < 0 && errno != ENOENT)
         complain_of_system("cannot remove the unfinished", output->path, "remove it");
-    *output = (struct output){0};
+    *output = (struct output){};
     return code;
 }
 

@@ -8,7 +8,6 @@
 #include "cmd/base/exit.h"
 #include "cmd/base/text.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct output {

@@ -38,7 +38,7 @@ int resolver_open(struct resolver **ret_resolver)
     if (!resolver)
         return GOSSIP_ERR_NOMEM;
     resolver->ready = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
-    if (resolver->ready < 0 || pthread_mutex_init(&resolver->mutex, NULL) != 0) {
+    if (resolver->ready < 0 || pthread_mutex_init(&resolver->mutex, nullptr) != 0) {
         if (resolver->ready >= 0)
             close(resolver->ready);
         free(resolver);
@@ -105,13 +105,14 @@ static void *look_up(void *question)
 {
     resolve(question);
     hand_in(question);
-    return NULL;
+    return nullptr;
 }
 
 /* No thread may start, so the caller waits. A slow name server gets a small part of its time. */
 static void look_up_here(struct question *question)
 {
-    enum { SLOW_MS = 200, TIME_PART = 50 };
+    constexpr int SLOW_MS = 200;
+    constexpr int TIME_PART = 50;
     uint64_t begun_ms = now_ms();
 
     if (begun_ms >= question->resolver->rests_ms || !address_is_name(question->text)) {
@@ -154,7 +155,7 @@ int resolver_ask(struct resolver *resolver, size_t number, const char *text)
         failure = pthread_create(&thread, &detached, look_up, question);
         pthread_attr_destroy(&detached);
     }
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    pthread_sigmask(SIG_SETMASK, &before, nullptr);
     if (failure != 0)
         look_up_here(question);
     return GOSSIP_OK;

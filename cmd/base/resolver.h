@@ -7,12 +7,8 @@
 
 #include "gossip/transport.h"
 
-#include <stdbool.h>
-
-enum {
-    RESOLVER_ADDRESSES_MAX = 16, /* Addresses of one name. */
-    RESOLVER_EXPLANATION_SIZE = 400,
-};
+constexpr int RESOLVER_ADDRESSES_MAX = 16; /* Addresses of one name. */
+constexpr int RESOLVER_EXPLANATION_SIZE = 400;
 
 /* The answer to one question. */
 struct resolver_answer {

@@ -24,7 +24,7 @@ bool screen_is_there(void)
 
 void screen_measure(struct screen *screen)
 {
-    struct winsize size = {0};
+    struct winsize size = {};
     bool is_known = ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col && size.ws_row;
 
     screen->columns = is_known ? size.ws_col : 80;
@@ -50,7 +50,7 @@ enum exit_code screen_enter(struct screen *screen)
     if (screen->is_entered)
         return EXIT_OK;
     screen->is_entered = true;
-    return output_write(&(struct output){0}, enter, strlen(enter));
+    return output_write(&(struct output){}, enter, strlen(enter));
 }
 
 enum exit_code screen_leave(struct screen *screen)
@@ -61,7 +61,7 @@ enum exit_code screen_leave(struct screen *screen)
     screen->is_entered = false;
     if (!was_entered || !isatty(STDOUT_FILENO)) /* Its window may be closed. */
         return EXIT_OK;
-    code = output_write(&(struct output){0}, leave, strlen(leave));
+    code = output_write(&(struct output){}, leave, strlen(leave));
     if (screen->has_keys && tcsetattr(STDIN_FILENO, TCSANOW, &screen->saved) < 0)
         return complain_of_system("cannot restore", "the terminal", "type `reset`");
     return code;
@@ -111,7 +111,7 @@ void screen_add_line(struct screen *screen, const char *line)
 void screen_add_wrapped(struct screen *screen, const char *line, size_t indent)
 {
     size_t size = strcspn(line, "\n");
-    struct text row = {0};
+    struct text row = {};
 
     for (size_t left = 0; screen->columns > 2 * indent; left = indent) {
         size_t end = fit(line, size, screen->columns - left);
@@ -145,7 +145,7 @@ enum exit_code screen_show(struct screen *screen)
         screen_leave(screen);
         complain("no memory to draw the screen; free some and try again");
     } else {
-        code = output_write(&(struct output){0}, screen->frame.data, screen->frame.size);
+        code = output_write(&(struct output){}, screen->frame.data, screen->frame.size);
     }
     text_clear(&screen->frame);
     screen->line_count = 0;

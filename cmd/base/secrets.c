@@ -9,7 +9,7 @@
 #define BASE64 "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 
 /* Shorter text after a label is a name, or a number. */
-static constexpr size_t DIGITS_LEAST = 24;
+constexpr size_t DIGITS_LEAST = 24;
 
 static const struct {
     const char *label;

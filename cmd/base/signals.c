@@ -8,7 +8,7 @@ static void add_unless_ignored(sigset_t *signals, int number)
 {
     struct sigaction action;
 
-    if (sigaction(number, NULL, &action) < 0 || action.sa_handler != SIG_IGN)
+    if (sigaction(number, nullptr, &action) < 0 || action.sa_handler != SIG_IGN)
         sigaddset(signals, number);
 }
 

@@ -13,7 +13,7 @@
 void text_clear(struct text *text)
 {
     free(text->data);
-    *text = (struct text){0};
+    *text = (struct text){};
 }
 
 /* Makes room for size more bytes and a zero byte. */
@@ -45,7 +45,7 @@ static bool text_reserve(struct text *text, size_t size)
 char *text_extend(struct text *text, size_t size)
 {
     if ((text->failed || size >= text->capacity - text->size) && !text_reserve(text, size))
-        return NULL;
+        return nullptr;
     text->size += size;
     text->data[text->size] = '\0';
     return text->data + text->size - size;
@@ -89,7 +89,7 @@ void text_print(struct text *text, const char *format, ...)
     int size;
 
     va_start(arguments, format);
-    size = vsnprintf(NULL, 0, format, arguments);
+    size = vsnprintf(nullptr, 0, format, arguments);
     va_end(arguments);
     if (size < 0 || !text_reserve(text, (size_t)size)) {
         text->failed = true;
@@ -103,7 +103,7 @@ void text_print(struct text *text, const char *format, ...)
 
 void text_add_hex(struct text *text, const uint8_t *data, size_t size)
 {
-    char *room = size < SIZE_MAX / 2 ? text_extend(text, 2 * size) : NULL;
+    char *room = size < SIZE_MAX / 2 ? text_extend(text, 2 * size) : nullptr;
 
     if (room)
         hex_write(data, size, room);
@@ -245,7 +245,7 @@ void text_add_quoted(struct text *text, const char *word)
     text_add(text, "'");
 }
 
-_Static_assert(sizeof(time_t) == 8, "times after 2038 need glibc 2.34 or musl 1.2");
+static_assert(sizeof(time_t) == 8, "times after 2038 need glibc 2.34 or musl 1.2");
 
 /* Writes a number over the zeros that end at last. A view shows a time for each value, and printf()
  * would take as long as to read the value. */

@@ -5,7 +5,6 @@
 #ifndef CMD_TEXT_H
 #define CMD_TEXT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,7 +3,6 @@
 #include <inttypes.h>
 #include <pthread.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +12,8 @@
 #include "cmd/base/now.h"
 #include "cmd/base/units.h"
 
-enum { QUIET_MS = 1000, TICK_MS = 250 };
+constexpr int QUIET_MS = 1000;
+constexpr int TICK_MS = 250;
 
 struct traffic {
     uint64_t read;
@@ -37,7 +37,7 @@ static struct {
 /* Zeros where the system does not tell. */
 static struct traffic traffic_of(pid_t pid)
 {
-    struct traffic traffic = {0};
+    struct traffic traffic = {};
     char text[64];
     FILE *file;
 
@@ -47,9 +47,9 @@ static struct traffic traffic_of(pid_t pid)
         return traffic;
     while (fgets(text, sizeof(text), file)) {
         if (strncmp(text, "rchar:", 6) == 0)
-            traffic.read = strtoull(text + 6, NULL, 10);
+            traffic.read = strtoull(text + 6, nullptr, 10);
         if (strncmp(text, "wchar:", 6) == 0)
-            traffic.written = strtoull(text + 6, NULL, 10);
+            traffic.written = strtoull(text + 6, nullptr, 10);
     }
     fclose(file);
     return traffic;
@@ -77,9 +77,9 @@ static void draw(void)
 static void *tick(void *unused)
 {
     for (bool runs = true; runs;) {
-        nanosleep(&(struct timespec){0, TICK_MS * 1000000L}, NULL);
+        nanosleep(&(struct timespec){0, TICK_MS * 1000000L}, nullptr);
         pthread_mutex_lock(&mutex);
-        runs = ticker.verb != NULL;
+        runs = ticker.verb != nullptr;
         if (runs && now_ms() >= ticker.quiet_ms && tcgetpgrp(STDERR_FILENO) == getpgrp())
             draw();
         pthread_mutex_unlock(&mutex);
@@ -103,9 +103,9 @@ void ticker_start(const char *verb)
     /* Signals are for the work. Without a thread the work goes on unseen. */
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);
-    if (pthread_create(&thread, NULL, tick, NULL) == 0)
+    if (pthread_create(&thread, nullptr, tick, nullptr) == 0)
         pthread_detach(thread);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    pthread_sigmask(SIG_SETMASK, &before, nullptr);
 }
 
 void ticker_follow(pid_t pid)
@@ -134,7 +134,7 @@ static void erase(bool stops)
         dprintf(STDERR_FILENO, "\r\033[K");
     ticker.is_drawn = false;
     if (stops)
-        ticker.verb = NULL;
+        ticker.verb = nullptr;
     else if (ticker.verb)
         ticker.quiet_ms = now_ms() + QUIET_MS;
     pthread_mutex_unlock(&mutex);

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
-enum { SCALE_MAX = 10000000 };
+constexpr int SCALE_MAX = 10000000;
 
 /* Of each measure, the largest first. The first word is printed; case does not matter. */
 static const struct row {
@@ -41,7 +41,7 @@ static const struct row {
     {MEASURE_RATE, 1, "B/s"},
 };
 
-enum { ROWS = sizeof(rows) / sizeof(rows[0]) };
+constexpr int ROWS = sizeof(rows) / sizeof(rows[0]);
 
 static const char too_large[] = "is too large";
 
@@ -56,7 +56,7 @@ static const struct row *find_row(const char *word, size_t length)
             at += size;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 uint64_t units_worth(const char *word, size_t length)
@@ -134,7 +134,7 @@ static const char *read_term(const char **at, const char *end, struct term *ret_
         if (!isblank((unsigned char)**at))
             term.length = (size_t)(*at + 1 - term.word);
     *ret_term = term;
-    return term.scale > SCALE_MAX ? "has too many digits" : NULL;
+    return term.scale > SCALE_MAX ? "has too many digits" : nullptr;
 }
 
 /* The smallest unit takes no fraction: 1.000 events may mean a thousand. */
@@ -150,7 +150,7 @@ static const char *add_term(const struct term *term, uint64_t worth, bool rounds
     if (whole > UNITS_MAX / worth)
         return too_large;
     *amount += whole * worth + part / term->scale;
-    return *amount > UNITS_MAX ? too_large : NULL;
+    return *amount > UNITS_MAX ? too_large : nullptr;
 }
 
 static bool is_letter(const struct term *term, const char *letters)
@@ -168,7 +168,7 @@ static const char *doubt_of(const struct term *term, enum measure measure)
     if (measure == MEASURE_RATE && term->length == 4 &&
         (memcmp(term->word + 1, "Bps", 3) == 0 || memcmp(term->word + 1, "b/s", 3) == 0))
         return "could mean bits or bytes";
-    return NULL;
+    return nullptr;
 }
 
 const char *units_read(const char *text, size_t length, enum measure measure, uint64_t bare,
@@ -210,7 +210,7 @@ const char *units_read_any(const char *text, enum measure *ret_measure, uint64_t
     const char *at = text;
     struct term term;
     const char *fault = read_term(&at, text + length, &term);
-    const struct row *row = fault ? NULL : find_row(term.word, term.length);
+    const struct row *row = fault ? nullptr : find_row(term.word, term.length);
 
     if (fault)
         return fault;

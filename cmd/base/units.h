@@ -5,12 +5,11 @@
 #ifndef CMD_UNITS_H
 #define CMD_UNITS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 /* Every JSON reader keeps it exact. */
-#define UNITS_MAX UINT64_C(9000000000000000)
+constexpr uint64_t UNITS_MAX = UINT64_C(9000000000000000);
 
 /* Amounts are in milliseconds, bytes, bytes a second, and pieces. */
 enum measure { MEASURE_TIME, MEASURE_SIZE, MEASURE_RATE, MEASURE_COUNT };

@@ -15,14 +15,12 @@
 #include "store/base/files.h"
 #include "store/base/lock.h"
 
-enum {
-    /* A disk may stall for half a minute and then go on. */
-    ANSWER_MS = 60000,
-    END_MS = 10000,
-    /* A process that is still there so long after its node has ended is a program that lives on. */
-    LOOK_MS = 100,
-    RELEASED_LOOKS = 10,
-};
+/* A disk may stall for half a minute and then go on. */
+constexpr int ANSWER_MS = 60000;
+constexpr int END_MS = 10000;
+/* A process that is still there so long after its node has ended is a program that lives on. */
+constexpr int LOOK_MS = 100;
+constexpr int RELEASED_LOOKS = 10;
 
 static int interruption = -1;
 
@@ -49,7 +47,7 @@ static bool is_at_work(const struct client *client)
     if (!client->lives || client_connect(client->lives, &other) != EXIT_OK)
         return false;
     other.patience_ms = client->patience_ms;
-    answers = client_send(&other, "GET", "/healthz", true, NULL, 0) &&
+    answers = client_send(&other, "GET", "/healthz", true, nullptr, 0) &&
               client_head(&other, &head) == HTTP_OK;
     client_close(&other);
     return answers;
@@ -90,7 +88,7 @@ static ssize_t read_socket(void *context, void *buffer, size_t capacity)
  * still ran now, so the pid was not another process's. */
 static int open_process(int descriptor)
 {
-    struct ucred peer = {0};
+    struct ucred peer = {};
     socklen_t size = sizeof(peer);
 
     if (getsockopt(descriptor, SOL_SOCKET, SO_PEERCRED, &peer, &size) < 0 || peer.pid <= 0)
@@ -144,7 +142,7 @@ enum exit_code client_connect(const struct directory *directory, struct client *
 enum exit_code client_connect_until(const struct directory *directory, uint64_t until_ms,
                                     struct client *ret_client)
 {
-    struct text headers = {0};
+    struct text headers = {};
     enum exit_code code;
     int descriptor;
 
@@ -201,7 +199,7 @@ void client_add_argument(struct text *target, const char *name, const char *valu
 bool client_send(struct client *client, const char *method, const char *target, bool plain,
                  const void *body, size_t size)
 {
-    struct text head = {0};
+    struct text head = {};
     bool sent;
 
     http_reader_start(&client->reader, read_socket, client);

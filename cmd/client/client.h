@@ -8,7 +8,6 @@
 #include "cmd/client/directory.h"
 #include "cmd/client/http_reader.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct client {
@@ -44,7 +43,7 @@ void client_close(struct client *client);
 
 /* A token or cursor of thousands of authors is too long for an argument. If it is longer than this,
  * send it as the body. */
-enum { CLIENT_ARGUMENT_MAX = 4096 };
+constexpr int CLIENT_ARGUMENT_MAX = 4096;
 
 /* Adds an argument to target, percent-encoded. */
 void client_add_argument(struct text *target, const char *name, const char *value);

@@ -16,7 +16,7 @@
 #include "store/base/new_file.h"
 #include "store/base/owner.h"
 
-enum { CURSOR_MAX = 1 << 20 };
+constexpr int CURSOR_MAX = 1 << 20;
 
 static enum exit_code complain_of_writing(const char *path)
 {
@@ -106,8 +106,8 @@ static enum exit_code replace(const char *path, const char *beside, const struct
 
 enum exit_code cursor_file_write(const char *path, const char *cursor)
 {
-    struct text beside = {0};
-    struct text line = {0};
+    struct text beside = {};
+    struct text line = {};
     enum exit_code code;
 
     text_print(&beside, "%s.new", path);

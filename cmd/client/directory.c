@@ -151,7 +151,7 @@ int directory_identity(const struct directory *directory, struct gossip_identity
 static void tell_of_next_cluster(const char *path)
 {
     char next[PATH_MAX];
-    char *real = realpath(path, NULL);
+    char *real = realpath(path, nullptr);
 
     if (real && snprintf(next, sizeof(next), "%s.next", real) < PATH_MAX && access(next, F_OK) == 0)
         complain(
@@ -164,7 +164,7 @@ void directory_tell_of_renewals(const struct directory *directory,
                                 const struct gossip_identity *identity)
 {
     struct file_path cluster = directory_path(directory, DIRECTORY_CLUSTER);
-    uint8_t seed[GOSSIP_SEED_SIZE] = {0};
+    uint8_t seed[GOSSIP_SEED_SIZE] = {};
     int file = openat(directory->descriptor, DIRECTORY_NEXT_KEY,
                       O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 
@@ -223,13 +223,13 @@ enum exit_code directory_cluster_text(const char *node_path, const char *path,
     struct gossip_cluster *cluster;
     struct directory directory;
     enum exit_code code;
-    char *own = NULL;
+    char *own = nullptr;
     bool has_own = false;
 
     ret_text[0] = '\0';
     /* No token may use the cluster's key, so the key must not go to a port. */
     if (path && strstr(node_path, "://") && access(node_path, F_OK) != 0)
-        path = NULL;
+        path = nullptr;
     if (!path) {
         code = directory_open(node_path, EXIT_NO_NODE, &directory);
         if (code != EXIT_OK)

@@ -10,7 +10,6 @@
 #include "store/directory.h"
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/socket.h>
 #include <sys/un.h>

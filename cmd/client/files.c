@@ -21,7 +21,7 @@ enum exit_code files_open(const struct directory *directory, struct complaint *r
                           struct files *ret_files)
 {
     struct complaint complaint;
-    struct files files = {0};
+    struct files files = {};
     int error = directory_identity(directory, &files.identity);
 
     if (error == GOSSIP_OK)
@@ -68,7 +68,7 @@ static int take_owner(void *context, const struct gossip_record *record)
 static int open_public(struct files *files)
 {
     int error =
-        identity_begin(gossip_crypto_sodium(), (uint8_t[GOSSIP_SEED_SIZE]){0}, &files->identity);
+        identity_begin(gossip_crypto_sodium(), (uint8_t[GOSSIP_SEED_SIZE]){}, &files->identity);
 
     if (error >= 0)
         error = files->store->ops->load(files->store, take_owner, files->identity);
@@ -113,7 +113,7 @@ static void replace_handlers(bool removes)
         signal_handler *usual = signals_usual_handler(ending_signals[i]);
         struct sigaction action;
 
-        if (sigaction(ending_signals[i], NULL, &action) == 0 &&
+        if (sigaction(ending_signals[i], nullptr, &action) == 0 &&
             action.sa_handler == (removes ? usual : remove_copy))
             signal(ending_signals[i], removes ? remove_copy : usual);
     }
@@ -201,7 +201,7 @@ enum exit_code files_open_copy(const struct directory *directory, const char *fi
 {
     char explanation[1024] = "";
     char *path = directory_file(directory, file);
-    struct files files = {0};
+    struct files files = {};
     enum exit_code code;
     int error;
 
@@ -231,7 +231,7 @@ enum exit_code files_use_backup(const char *backup,
 {
     struct directory directory;
     struct files files;
-    char *place = NULL;
+    char *place = nullptr;
     enum exit_code code = child_make_place(input_name(backup), "gossip-backup", &place);
 
     if (code == EXIT_OK)
@@ -245,7 +245,7 @@ enum exit_code files_use_backup(const char *backup,
         }
         directory_close(&directory);
     }
-    copy.place = NULL;
+    copy.place = nullptr;
     child_remove_place(place);
     return code;
 }
@@ -255,7 +255,7 @@ static int take_double(void *context, const struct gossip_record *record)
     bool *has_double = context;
 
     if (record->kind == GOSSIP_RECORD_META && strcmp(record->as.meta.name, "cloned") == 0)
-        *has_double = record->as.meta.bytes == NULL && record->as.meta.number != 0;
+        *has_double = record->as.meta.bytes == nullptr && record->as.meta.number != 0;
     return record->kind != GOSSIP_RECORD_META; /* Stop after these: meta records come first. */
 }
 
@@ -288,7 +288,7 @@ static int take_past(void *context, const struct gossip_record *record)
 
 bool files_may_lack_values(struct gossip_store *store)
 {
-    struct past past = {0};
+    struct past past = {};
 
     return store->ops->load(store, take_past, &past) >= 0 && past.has_run && !past.was_complete;
 }
@@ -300,6 +300,6 @@ void files_close(struct files *files)
     if (files->store)
         files->store->ops->close(files->store);
     gossip_identity_destroy(files->identity);
-    *files = (struct files){0};
+    *files = (struct files){};
     replace_handlers(false);
 }

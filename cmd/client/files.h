@@ -10,7 +10,6 @@
 #include "cmd/client/directory.h"
 #include "gossip/gossip.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct files {

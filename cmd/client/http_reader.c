@@ -4,7 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
-enum { LINE_MAX_SIZE = 1024 };
+constexpr int LINE_MAX_SIZE = 1024;
 
 void http_reader_start(struct http_reader *reader, http_source *source, void *context)
 {
@@ -150,7 +150,7 @@ int http_reader_head(struct http_reader *reader, struct http_head *ret_head)
 {
     char line[LINE_MAX_SIZE];
     struct http_head head = {.exit_code = -1};
-    struct framing framing = {0};
+    struct framing framing = {};
     size_t total = 0;
     int length = read_line(reader, line);
 

@@ -6,7 +6,6 @@
 #ifndef CMD_HTTP_READER_H
 #define CMD_HTTP_READER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>
@@ -37,7 +36,7 @@ struct http_reader {
     uint64_t left; /* Bytes left of the body or of the current chunk. */
 };
 
-enum { HTTP_NOTICE_SIZE = 768 };
+constexpr int HTTP_NOTICE_SIZE = 768;
 
 struct http_head {
     int status;                    /* 200 to 599. */

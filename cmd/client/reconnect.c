@@ -5,7 +5,7 @@
 #include "cmd/base/now.h"
 #include "cmd/client/client.h"
 
-enum { TOKEN_PATIENCE_MS = 5000 };
+constexpr int TOKEN_PATIENCE_MS = 5000;
 
 static void tell_reason(struct client *client, const char *path)
 {

@@ -5,7 +5,6 @@
 #ifndef CMD_RECONNECT_H
 #define CMD_RECONNECT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct client;

@@ -18,13 +18,11 @@
 #define SCHEME "http://"
 #define BLANKS " \t\r\n"
 
-enum {
-    HOST_SIZE = ADDRESS_NAME_MAX + sizeof(":65535"),
-    TOKEN_FILE_MAX = 4096,
-    CONNECT_MS = 5000,
-    /* A watch has no time limit, so TCP must notice that the node's machine has gone. */
-    KEEPALIVE_SECONDS = 10,
-};
+constexpr int HOST_SIZE = ADDRESS_NAME_MAX + sizeof(":65535");
+constexpr int TOKEN_FILE_MAX = 4096;
+constexpr int CONNECT_MS = 5000;
+/* A watch has no time limit, so TCP must notice that the node's machine has gone. */
+constexpr int KEEPALIVE_SECONDS = 10;
 
 bool remote_is_url(const char *path)
 {
@@ -47,7 +45,7 @@ static const char *read_url(const char *url, char ret_host[HOST_SIZE])
     if (address_parse(ret_host, &parts, &reason) < 0)
         return reason;
     return parts.host == ADDRESS_HOST_EMPTY || parts.port == 0 ? "it needs a host and a port"
-                                                               : NULL;
+                                                               : nullptr;
 }
 
 /* The complaint does not quote the URL, which may have a token. */
@@ -67,7 +65,7 @@ static enum exit_code add_token(const char *url, struct text *headers)
     const char *file = getenv("GOSSIP_API_TOKEN_FILE");
     const char *token = getenv("GOSSIP_API_TOKEN");
     enum exit_code code = EXIT_OK;
-    struct text content = {0};
+    struct text content = {};
     size_t size = 0;
 
     if ((!token || !*token) && file && *file) {
@@ -126,7 +124,7 @@ static int connect_to(const struct gossip_address *address, uint64_t ms)
 /* The system's resolver has no time limit, so one that has a limit runs in a thread. */
 static void look_up(const char *host, uint64_t until_ms, struct resolver_answer *ret_answer)
 {
-    struct resolver *resolver = NULL;
+    struct resolver *resolver = nullptr;
 
     if (until_ms != UINT64_MAX && resolver_open(&resolver) == GOSSIP_OK &&
         resolver_ask(resolver, 0, host) == GOSSIP_OK) {
@@ -136,7 +134,7 @@ static void look_up(const char *host, uint64_t until_ms, struct resolver_answer 
                  timeout_until(until_ms));
     } else {
         ret_answer->count =
-            gossip_udp_resolve(host, ret_answer->addresses, RESOLVER_ADDRESSES_MAX, NULL, 0);
+            gossip_udp_resolve(host, ret_answer->addresses, RESOLVER_ADDRESSES_MAX, nullptr, 0);
     }
     resolver_close(resolver);
 }

@@ -9,7 +9,7 @@
 #include "cmd/base/text.h"
 
 /* A verb that waits for such a node tries so often. */
-enum { REMOTE_RETRY_MS = 200 };
+constexpr int REMOTE_RETRY_MS = 200;
 
 /* Whether path is a URL, and no directory. */
 bool remote_is_url(const char *path);

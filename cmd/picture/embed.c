@@ -3,7 +3,6 @@
  *
  *     embed-page NAME FILE...
  */
-#include <stdbool.h>
 #include <stdio.h>
 
 static bool put_file(const char *path)

@@ -14,14 +14,12 @@
 #include "cmd/picture/sightings.h"
 #include "gossip/base/hex.h"
 
-enum {
-    NODES_MAX = 1000,
-    TEXT_FILE_MAX = 64 << 20,
-    KILLED = 128 + 9,
-};
+constexpr int NODES_MAX = 1000;
+constexpr int TEXT_FILE_MAX = 64 << 20;
+constexpr int KILLED = 128 + 9;
 
 /* Times and counters must stay exact in a browser. */
-#define NUMBER_MAX ((json_int_t)1 << 48)
+constexpr json_int_t NUMBER_MAX = (json_int_t)1 << 48;
 
 #define NEXT "run the experiment again"
 
@@ -51,7 +49,7 @@ static bool refuse(struct folder_reader *reader, const char *key)
 
 static uint32_t look_up(const json_t *table, const char *name)
 {
-    const json_t *number = name ? json_object_get(table, name) : NULL;
+    const json_t *number = name ? json_object_get(table, name) : nullptr;
 
     return number ? (uint32_t)json_integer_value(number) : PICTURE_NONE;
 }
@@ -144,7 +142,7 @@ static bool read_payload(struct folder_reader *reader, const json_t *line,
         event->data = room_new(event->size + 1);
         return decode_hex(hex, (uint8_t *)event->data, event->size) || refuse(reader, "data_hex");
     }
-    event->data = json_is_string(data) ? room_copy(json_string_value(data), event->size) : NULL;
+    event->data = json_is_string(data) ? room_copy(json_string_value(data), event->size) : nullptr;
     return event->data || json_is_null(data) || refuse(reader, "data");
 }
 
@@ -166,7 +164,7 @@ static bool read_content(struct folder_reader *reader, json_t *line, struct pict
 /* PICTURE_NONE if dot is not the name of an event. */
 static uint32_t add_event(struct folder_reader *reader, const char *dot)
 {
-    const char *colon = dot ? strrchr(dot, ':') : NULL;
+    const char *colon = dot ? strrchr(dot, ':') : nullptr;
     uint32_t author;
     uint64_t seq;
     char *name;
@@ -305,7 +303,7 @@ static bool read_restore(struct folder_reader *reader, json_t *line)
 {
     bool forgets = json_object_get(line, "clock") && !json_object_get(line, "line");
 
-    add_fault(reader, line, forgets ? "forgot" : "restored", forgets ? "its clock" : NULL);
+    add_fault(reader, line, forgets ? "forgot" : "restored", forgets ? "its clock" : nullptr);
     return add_mark(reader, line, PICTURE_RESTORE,
                     forgets ? "forgot its clock" : "set back to its backup");
 }
@@ -327,7 +325,7 @@ static bool read_end(struct folder_reader *reader, json_t *line)
               code == 0        ? "stopped"
               : code == KILLED ? "killed"
                                : "ended",
-              code == 0 || code == KILLED ? NULL : why + strlen("ended "));
+              code == 0 || code == KILLED ? nullptr : why + strlen("ended "));
     return !text_of(line, "text") || read_notice(reader, line);
 }
 
@@ -346,7 +344,7 @@ static bool read_running(struct folder_reader *reader, json_t *line)
 
 static bool read_sides(struct folder_reader *reader, const json_t *lists)
 {
-    struct counts sides = {0};
+    struct counts sides = {};
     bool is_read = json_is_array(lists);
 
     for (size_t side = 0; side < json_array_size(lists); side++) {
@@ -360,7 +358,7 @@ static bool read_sides(struct folder_reader *reader, const json_t *lists)
                 counts_set(&sides, node, side);
         }
     }
-    spans_partition(&reader->spans, json_array_size(lists) > 0 ? &sides : NULL);
+    spans_partition(&reader->spans, json_array_size(lists) > 0 ? &sides : nullptr);
     counts_clear(&sides);
     return is_read || refuse(reader, "sides");
 }
@@ -433,7 +431,7 @@ static bool read_happening(struct folder_reader *reader, json_t *line)
         if (!is_about(line, kinds[i].what))
             continue;
         if (kinds[i].is_fault)
-            add_fault(reader, line, kinds[i].what, NULL);
+            add_fault(reader, line, kinds[i].what, nullptr);
         return kinds[i].read ? kinds[i].read(reader, line)
                              : add_mark(reader, line, kinds[i].mark, kinds[i].text);
     }
@@ -522,7 +520,7 @@ static bool read_line(struct folder_reader *reader, const char *text, size_t siz
 
     if (mark + strspn(text + mark, " \t\r\n") == size)
         return true;
-    line = json_loadb(text + mark, size - mark, JSON_ALLOW_NUL, NULL);
+    line = json_loadb(text + mark, size - mark, JSON_ALLOW_NUL, nullptr);
     is_read = json_is_object(line) && read(reader, line);
     if (!json_is_object(line))
         snprintf(reader->problem, sizeof(reader->problem), "this is no JSON object in UTF-8");
@@ -557,7 +555,7 @@ static enum exit_code read_lines(struct folder_reader *reader, const char *direc
     FILE *file = fopen(path, "re");
     enum exit_code code = file ? EXIT_OK : complain_of_system("cannot open", path, NEXT);
     size_t capacity = 0;
-    char *text = NULL;
+    char *text = nullptr;
 
     reader->is_done = false;
     for (size_t number = 1; file && code == EXIT_OK && !reader->is_done; number++) {
@@ -631,8 +629,8 @@ static enum exit_code read_text(const char *directory, const char *name, struct 
 static bool are_checks(const json_t *checks)
 {
     for (size_t i = 0; i < json_array_size(checks); i++)
-        if (json_unpack_ex(json_array_get(checks, i), NULL, JSON_VALIDATE_ONLY, "{s:b, s:F, s:[]}",
-                           "passed", "time_ms", "witness") < 0)
+        if (json_unpack_ex(json_array_get(checks, i), nullptr, JSON_VALIDATE_ONLY,
+                           "{s:b, s:F, s:[]}", "passed", "time_ms", "witness") < 0)
             return false;
     return json_is_array(checks);
 }
@@ -650,7 +648,7 @@ static enum exit_code check_verdict(struct folder *folder, double *ret_shown_cou
 {
     /* A seed can be too large for jansson's integers. */
     json_t *verdict = json_loadb(folder->verdict.data, folder->verdict.size,
-                                 JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL, NULL);
+                                 JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL, nullptr);
     double end_ms = json_number_value(json_object_get(verdict, "end_ms"));
     const char *script = text_of(verdict, "script");
     bool is_valid = end_ms >= 0 && end_ms < (double)NUMBER_MAX &&
@@ -709,5 +707,5 @@ void folder_clear(struct folder *folder)
     picture_clear(&folder->picture);
     text_clear(&folder->verdict);
     text_clear(&folder->summary);
-    *folder = (struct folder){0};
+    *folder = (struct folder){};
 }

@@ -7,7 +7,8 @@ static const char *after(const char *text, const char *verb)
 {
     size_t length = strlen(verb);
 
-    return strncmp(text, verb, length) == 0 && strchr(" \t", text[length]) ? text + length : NULL;
+    return strncmp(text, verb, length) == 0 && strchr(" \t", text[length]) ? text + length
+                                                                           : nullptr;
 }
 
 /* Bars and arrows divide words into groups. Returns the first group from `first` on that has word,
@@ -35,7 +36,7 @@ static bool is_named(const struct spans *spans, const char *words, uint32_t node
 
 static void partition(struct spans *spans, const char *words)
 {
-    struct counts sides = {0};
+    struct counts sides = {};
 
     for (uint32_t i = 0; i < spans->picture->node_count; i++) {
         int side = group_of(words, spans->picture->nodes[i], 0);
@@ -70,7 +71,7 @@ void old_statement_apply(struct spans *spans, const char *text)
     } else if (after(text, "heal") && strchr(text, '>')) {
         set_cuts(spans, after(text, "heal"), false);
     } else if (after(text, "heal")) {
-        spans_partition(spans, NULL);
+        spans_partition(spans, nullptr);
         set_cuts(spans, "* -> *", false);
     }
     for (uint32_t i = 0; i < spans->picture->node_count; i++) {

@@ -6,15 +6,13 @@
 #include "cmd/base/allocate.h"
 #include "gossip/base/utf8.h"
 
-enum {
-    /* Payloads get what the rest leaves of this size. As base64 it stays below 5 MB. */
-    WANTED_SIZE = 3400000,
-    PAYLOAD_MIN = 16,
-    PAYLOAD_MAX = 2000,
-    SAMPLES_MAX = 20000,
-    VIAS = PICTURE_VIA_EXCHANGE + 1,
-    ANSWERS = PICTURE_DIFFERENT + 1,
-};
+/* Payloads get what the rest leaves of this size. As base64 it stays below 5 MB. */
+constexpr int WANTED_SIZE = 3400000;
+constexpr int PAYLOAD_MIN = 16;
+constexpr int PAYLOAD_MAX = 2000;
+constexpr int SAMPLES_MAX = 20000;
+constexpr int VIAS = PICTURE_VIA_EXCHANGE + 1;
+constexpr int ANSWERS = PICTURE_DIFFERENT + 1;
 
 enum origin { ORIGIN_OWN, ORIGIN_UNKNOWN, ORIGIN_WRITER, ORIGIN_OTHER, ORIGINS };
 enum payload { PAYLOAD_TEXT, PAYLOAD_BYTES, PAYLOAD_DELETE, PAYLOAD_INTERNAL };
@@ -171,7 +169,7 @@ static void pack_marks(struct text *bytes, const struct picture *picture)
         pack_number(bytes, mark->time_ms);
         pack_number(bytes, mark->node);
         pack_text(bytes, mark->text);
-        pack_clock(bytes, &(struct counts){0}, &mark->clock);
+        pack_clock(bytes, &(struct counts){}, &mark->clock);
     }
 }
 

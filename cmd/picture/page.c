@@ -40,7 +40,7 @@ static void add_lines(struct text *page, const char *lines)
 /* As base64, no text of a user can be taken for markup. */
 static void add_data(struct text *page, const struct folder *folder)
 {
-    struct text bytes = {0};
+    struct text bytes = {};
     char *encoded;
 
     packing_write(folder, &bytes);

@@ -35,12 +35,12 @@ void picture_clear(struct picture *picture)
     free(picture->spans);
     free(picture->marks);
     free(picture->traffic);
-    *picture = (struct picture){0};
+    *picture = (struct picture){};
 }
 
 static struct counts copy_clock(const struct counts *clock)
 {
-    struct counts copy = {0};
+    struct counts copy = {};
 
     counts_copy(&copy, clock);
     return copy;
@@ -71,7 +71,7 @@ uint32_t picture_add_event(struct picture *picture, const struct picture_event *
     struct picture_event copy = *event;
 
     copy.clock = copy_clock(&event->clock);
-    copy.data = event->data ? room_copy(event->data, event->size) : NULL;
+    copy.data = event->data ? room_copy(event->data, event->size) : nullptr;
     copy.key = room_string(event->key);
     *ROOM_ADD(picture->events, picture->event_count, picture->event_capacity) = copy;
     picture_add_delivery(picture, &(struct picture_delivery){.time_ms = copy.time_ms,
@@ -130,7 +130,7 @@ void picture_add_traffic(struct picture *picture, const struct picture_traffic *
 
 const char *picture_via_word(enum picture_via via)
 {
-    return via == PICTURE_VIA_PUSH ? "push" : via == PICTURE_VIA_EXCHANGE ? "exchange" : NULL;
+    return via == PICTURE_VIA_PUSH ? "push" : via == PICTURE_VIA_EXCHANGE ? "exchange" : nullptr;
 }
 
 const char *picture_answer_words(enum picture_answer answer)

@@ -88,5 +88,5 @@ void sightings_finish(struct sightings *sightings, struct picture *picture)
     free(ordering.lanes);
     free(sightings->events);
     free(sightings->deliveries);
-    *sightings = (struct sightings){0};
+    *sightings = (struct sightings){};
 }

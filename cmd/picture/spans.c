@@ -9,7 +9,7 @@ static struct picture_span *find(const struct spans *spans, const struct counts 
 {
     uint64_t place = counts_get(open, key);
 
-    return place > 0 ? &spans->picture->spans[place - 1] : NULL;
+    return place > 0 ? &spans->picture->spans[place - 1] : nullptr;
 }
 
 static void end(struct spans *spans, struct counts *open, uint32_t key)

@@ -16,16 +16,14 @@
 #include "store/new_directory.h"
 #include "transport/address.h"
 
-enum {
-    LINE_SIZE = 2048,
-    ARGUMENTS_MAX = 16,
-};
+constexpr int LINE_SIZE = 2048;
+constexpr int ARGUMENTS_MAX = 16;
 
 /* Ends what complain_into(line) has begun. */
 static int explain(int error, char *line, char *ret_explanation, size_t size)
 {
-    complain_into(NULL, 0);
-    for (char *at = line; (at = strpbrk(at, "\r\n")) != NULL;)
+    complain_into(nullptr, 0);
+    for (char *at = line; (at = strpbrk(at, "\r\n")) != nullptr;)
         *at = ' '; /* A path may contain line ends. */
     if (ret_explanation)
         snprintf(ret_explanation, size, "%s", line);
@@ -46,16 +44,16 @@ static const char *read_new_node(const struct gossip_new_node *given, struct gos
     guest->timeout_ms = wish->timeout_ms > 0 ? wish->timeout_ms : GUEST_TIMEOUT_MS;
     return wish->invitation
                ? invite_line_read(wish->invitation, strlen(wish->invitation), &guest->line)
-               : NULL;
+               : nullptr;
 }
 
 static int make_node(const char *path, const struct gossip_new_node *given)
 {
     struct guest guest = {.verb = "join"};
-    struct gossip_new_node wish = {0};
+    struct gossip_new_node wish = {};
     const char *fault = path ? read_new_node(given, &wish, &guest) : "path is NULL";
     struct new_node node = {.verb = wish.invitation ? "join" : "init",
-                            .guest = wish.invitation ? &guest : NULL};
+                            .guest = wish.invitation ? &guest : nullptr};
     int error = fault ? GOSSIP_ERR_INVALID : GOSSIP_OK;
 
     if (fault)
@@ -97,7 +95,7 @@ static char **copy_words(char *const words[])
         size += strlen(words[count]) + 1;
     copy = calloc(1, (count + 1) * sizeof(*copy) + size);
     if (!copy)
-        return NULL;
+        return nullptr;
     next = (char *)(copy + count + 1);
     for (size_t i = 0; i < count; i++) {
         copy[i] = next;
@@ -166,7 +164,7 @@ int gossip_server_open(char *const options[], char *ret_explanation, size_t size
 
 int gossip_server_check(char *const options[], char *ret_explanation, size_t size)
 {
-    return open_server(options, ret_explanation, size, NULL);
+    return open_server(options, ret_explanation, size, nullptr);
 }
 
 struct gossip *gossip_server_node(const struct gossip_server *server)
@@ -291,7 +289,7 @@ int gossip_server_ask(struct gossip_server *server, const char *request, bool as
 
     if (process_is_child(&server->process))
         return GOSSIP_ERR_CHILD;
-    text = request ? strdup(request) : NULL;
+    text = request ? strdup(request) : nullptr;
     if (!text)
         return request ? GOSSIP_ERR_NOMEM : result;
     before = server_enter();

@@ -23,7 +23,7 @@ static void log_ready(struct gossip_server *server)
 {
     struct gossip_stats stats;
     struct names *names;
-    struct text clock = {0};
+    struct text clock = {};
 
     gossip_stats(server->gossip, &stats);
     log_begin(server->log, MESSAGE_READY);

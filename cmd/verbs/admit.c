@@ -7,7 +7,7 @@ static const struct command_option options[] = {
      .offers = OFFER_FILE,
      .text = "the cluster's secret key (cluster.key in the node's directory; without it the node "
              "needs the right to admit)"},
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 const struct command command_admit = {

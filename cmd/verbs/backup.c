@@ -20,13 +20,10 @@
 #include "cmd/verbs/common/ask.h"
 #include "cmd/verbs/parts/pipe_copy.h"
 
-enum {
-    /* The time between two questions whether the backup is done; it doubles from
-     * the first to the last. */
-    ASK_FIRST_MS = 20,
-    ASK_LAST_MS = 1000,
-    EXPLANATION_SIZE = 1024,
-};
+/* The time between two questions whether the backup is done; it doubles from
+ * the first to the last. */
+constexpr int ASK_FIRST_MS = 20;
+constexpr int ASK_LAST_MS = 1000;
 
 /* Makes an absolute path, because the node may have another working directory. */
 static enum exit_code find_path(const char *file, struct text *ret_path)
@@ -50,7 +47,7 @@ static enum exit_code find_path(const char *file, struct text *ret_path)
  * copies the store itself. */
 static enum exit_code back_up_running(const char *directory, const char *path)
 {
-    struct text answer = {0};
+    struct text answer = {};
     struct ask question = {.method = "POST",
                            .path = "/v1/backup",
                            .arguments = {{"file", path}},
@@ -61,12 +58,12 @@ static enum exit_code back_up_running(const char *directory, const char *path)
     bool is_other = false;
 
     question.method = "GET";
-    question.arguments[0].name = NULL;
+    question.arguments[0].name = nullptr;
     for (int ms = ASK_FIRST_MS;
          code == EXIT_OK &&
          !json_backup_has_ended(answer.data ? answer.data : "", answer.size, path, &is_other);
          ms = 2 * ms < ASK_LAST_MS ? 2 * ms : ASK_LAST_MS) {
-        nanosleep(&(struct timespec){ms / 1000, ms % 1000 * 1000000L}, NULL);
+        nanosleep(&(struct timespec){ms / 1000, ms % 1000 * 1000000L}, nullptr);
         answer.size = 0;
         code = ask(&question, directory);
     }
@@ -84,7 +81,7 @@ static enum exit_code back_up_running(const char *directory, const char *path)
  * error if the read fails, for example because the node's key is gone. */
 static void tell_if_incomplete(const char *directory)
 {
-    struct text answer = {0};
+    struct text answer = {};
     char ignored[64];
 
     complain_into(ignored, sizeof(ignored));
@@ -94,7 +91,7 @@ static void tell_if_incomplete(const char *directory)
                             .files = true,
                             .answer = &answer},
               directory);
-    complain_into(NULL, 0);
+    complain_into(nullptr, 0);
     text_clear(&answer);
 }
 
@@ -134,7 +131,7 @@ static enum exit_code back_up_stopped(const char *name, const char *path)
 
 static enum exit_code tell(const struct command_line *line, const char *file, const char *path)
 {
-    struct text text = {0};
+    struct text text = {};
 
     if (line->json) {
         json_backup(path, true, &text);
@@ -200,11 +197,11 @@ static enum exit_code fetch_backup(const char *directory, struct output *output)
 
 static enum exit_code run(struct command_line *line)
 {
-    struct text path = {0};
+    struct text path = {};
     enum exit_code code;
     bool is_printed;
 
-    if (!command_line_read(line, NULL) || !command_line_check(line, 1, 1))
+    if (!command_line_read(line, nullptr) || !command_line_check(line, 1, 1))
         return line->code;
     if (!*line->arguments[0]) {
         command_line_refuse(line, "the name of the file is empty");

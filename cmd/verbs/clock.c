@@ -9,7 +9,7 @@ static const struct command_option clock_options[] = {
          "as one word, for `gossip wait clock` and `gossip watch --after` at this node or another"},
     {ASK_FORMER},
     {ASK_SHORT},
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 const struct command command_clock = {

@@ -11,7 +11,7 @@ static enum exit_code compact(const struct command_line *line, struct files *fil
 {
     struct gossip_room before = {.size = sizeof(before)};
     struct gossip_room after = before;
-    struct text text = {0};
+    struct text text = {};
     int error = gossip_room(files->gossip, &before);
 
     if (error == GOSSIP_OK)
@@ -41,12 +41,12 @@ static enum exit_code run(struct command_line *line)
     struct files files;
     enum exit_code code;
 
-    if (!command_line_read(line, NULL) || !command_line_check(line, 0, 0))
+    if (!command_line_read(line, nullptr) || !command_line_check(line, 0, 0))
         return line->code;
     code = directory_open(line->directory, EXIT_CONFIGURATION, &directory);
     if (code != EXIT_OK)
         return code;
-    code = files_open(&directory, NULL, &files);
+    code = files_open(&directory, nullptr, &files);
     if (code == EXIT_OK) {
         code = compact(line, &files);
         files_close(&files);

@@ -20,14 +20,12 @@
 #include "store/base/node_files.h"
 #include "store/base/twin_file.h"
 
-enum {
-    NODES_DEFAULT = 3,
-    NODES_MAX = 20,
-    PATIENCE_MS = 20000, /* For one node to start, and for one to be in step. */
-    ENDING_MS = 5000,    /* For all nodes to end; then they are killed. */
-    LOOK_MS = 20,
-    PATH_SIZE = CHILD_PATH_SIZE,
-};
+constexpr int NODES_DEFAULT = 3;
+constexpr int NODES_MAX = 20;
+constexpr int PATIENCE_MS = 20000; /* For one node to start, and for one to be in step. */
+constexpr int ENDING_MS = 5000;    /* For all nodes to end; then they are killed. */
+constexpr int LOOK_MS = 20;
+constexpr int PATH_SIZE = CHILD_PATH_SIZE;
 
 struct dev_node {
     char directory[PATH_SIZE];
@@ -54,7 +52,7 @@ static bool is_told_to_end(int ms)
     int signal;
 
     child_signals(&signals);
-    signal = ms < 0 ? sigwaitinfo(&signals, NULL) : sigtimedwait(&signals, NULL, &patience);
+    signal = ms < 0 ? sigwaitinfo(&signals, nullptr) : sigtimedwait(&signals, nullptr, &patience);
     return signal == SIGINT || signal == SIGTERM || signal == SIGHUP;
 }
 
@@ -73,7 +71,7 @@ static enum exit_code init_node(struct dev *dev, unsigned index)
 
     snprintf(name, sizeof(name), "n%u", index + 1);
     snprintf(cluster, sizeof(cluster), "%s/cluster.key", dev->nodes[0].directory);
-    return child_init("dev", node->directory, name, index ? cluster : NULL, node->log);
+    return child_init("dev", node->directory, name, index ? cluster : nullptr, node->log);
 }
 
 /* Finds the node's address in its log. Returns false if it is not there yet. */
@@ -105,9 +103,9 @@ static enum exit_code start_node(struct dev *dev, unsigned index, bool *ret_ende
                                "--listen",
                                listen,
                                dev->is_verbose ? "--verbose" : "--verbose=no",
-                               index ? "--join" : NULL,
+                               index ? "--join" : nullptr,
                                dev->nodes[0].address,
-                               NULL};
+                               nullptr};
     int status;
 
     snprintf(listen, sizeof(listen), "127.77.0.%u:0", index + 1);
@@ -137,7 +135,7 @@ static enum exit_code await_step(const struct dev *dev, unsigned index, bool *re
 
     snprintf(wanted, sizeof(wanted), "{\"in_step\":%u}", dev->count - 1);
     for (int waited_ms = 0; waited_ms < PATIENCE_MS; waited_ms += LOOK_MS) {
-        struct text answer = {0};
+        struct text answer = {};
         bool in_step;
 
         ask(&(struct ask){.method = "GET",
@@ -214,13 +212,14 @@ static enum exit_code end_all(struct dev *dev)
 
             if (node->pid > 0 && waited_ms > ENDING_MS)
                 kill(node->pid, SIGKILL);
-            if (node->pid > 0 && waitpid(node->pid, NULL, waited_ms > ENDING_MS ? 0 : WNOHANG) != 0)
+            if (node->pid > 0 &&
+                waitpid(node->pid, nullptr, waited_ms > ENDING_MS ? 0 : WNOHANG) != 0)
                 node->pid = 0;
             any = any || node->pid > 0;
         }
         if (!any)
             break;
-        poll(NULL, 0, LOOK_MS);
+        poll(nullptr, 0, LOOK_MS);
     }
     for (unsigned i = 0; i < dev->count; i++)
         remove_twin(dev->nodes[i].directory);
@@ -243,11 +242,11 @@ static void show_start(const struct dev *dev, unsigned index)
 static void show_json(const struct dev *dev, unsigned index, int code)
 {
     const struct dev_node *node = &dev->nodes[index];
-    struct text text = {0};
+    struct text text = {};
     char name[16];
 
     snprintf(name, sizeof(name), "n%u", index + 1);
-    json_open(&text, NULL);
+    json_open(&text, nullptr);
     json_put_string(&text, "node", name);
     if (code >= 0) {
         json_put_signed(&text, "ended", code);
@@ -357,7 +356,7 @@ static enum exit_code run(struct command_line *line)
         dev.count = (unsigned)number;
     }
     child_signals(&signals);
-    sigprocmask(SIG_BLOCK, &signals, NULL);
+    sigprocmask(SIG_BLOCK, &signals, nullptr);
     code = start_all(&dev, &ended);
     if (code == EXIT_OK && !ended) {
         show(&dev, line->json);
@@ -371,7 +370,7 @@ static const struct command_option options[] = {
     {.name = "verbose",
      OPTION_FLAG(struct dev, is_verbose),
      .text = "also -v: show the nodes' digest exchanges, pulls and saved clocks on standard error"},
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 const struct command command_dev = {

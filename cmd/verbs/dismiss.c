@@ -6,7 +6,7 @@ static const struct command_option options[] = {
      .value = "KEYFILE",
      .offers = OFFER_FILE,
      .text = "the cluster's secret key (cluster.key in the node's directory)"},
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 const struct command command_dismiss = {

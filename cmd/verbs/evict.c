@@ -12,7 +12,8 @@
 #include "cmd/verbs/common/ask.h"
 #include "gossip/base/crypto.h"
 
-enum { STEP_MS = 10000, GRACE_MS = 5000 };
+constexpr int STEP_MS = 10000;
+constexpr int GRACE_MS = 5000;
 
 struct evict_options {
     const char *cluster;
@@ -25,7 +26,7 @@ struct evict_options {
  * nodes have, if possible. */
 static void get_in_step(const char *directory)
 {
-    struct text answer = {0};
+    struct text answer = {};
     enum exit_code code =
         ask(&(struct ask){.method = "GET",
                           .path = "/v1/wait",
@@ -42,14 +43,14 @@ static void get_in_step(const char *directory)
 static enum exit_code evict(const struct command_line *line, const struct evict_options *options,
                             const char *key)
 {
-    struct text answer = {0};
+    struct text answer = {};
     struct ask question = {
         .method = "POST",
         .path = "/v1/evict",
         .arguments = {{"name", line->arguments[0]},
                       {"force", options->force ? "1" : "0"},
                       {"check", "1"},
-                      {options->after ? "after" : NULL, options->after}},
+                      {options->after ? "after" : nullptr, options->after}},
         .retry_ms = options->after ? ASK_RETRY_MS : 0,
         .body = key,
         .size = strlen(key),
@@ -65,7 +66,7 @@ static enum exit_code evict(const struct command_line *line, const struct evict_
         text_clear(&answer);
         code = ask(&question, line->directory);
     }
-    warning = code == EXIT_OK && answer.data ? strchr(answer.data, '\n') : NULL;
+    warning = code == EXIT_OK && answer.data ? strchr(answer.data, '\n') : nullptr;
     if (warning && warning[1]) {
         for (; warning && warning[1]; warning = strchr(warning + 1, '\n'))
             complain("evict: %.*s", (int)strcspn(warning + 1, "\n"), warning + 1);
@@ -77,13 +78,13 @@ static enum exit_code evict(const struct command_line *line, const struct evict_
         return code;
     question.arguments[2].value = "0";
     question.plain = !line->json;
-    question.answer = NULL;
+    question.answer = nullptr;
     return ask(&question, line->directory);
 }
 
 static enum exit_code run(struct command_line *line)
 {
-    struct evict_options options = {0};
+    struct evict_options options = {};
     char key[GOSSIP_IDENTITY_TEXT_MAX];
     enum exit_code code;
 
@@ -115,7 +116,7 @@ static const struct command_option options[] = {
     {.name = "yes",
      OPTION_FLAG(struct evict_options, yes),
      .text = "go on without asking; without a terminal, the answer is otherwise no"},
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 const struct command command_evict = {

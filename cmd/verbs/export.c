@@ -14,7 +14,7 @@ struct export_options {
 static enum exit_code run(struct command_line *line)
 {
     struct ask question = {.method = "GET", .path = "/v1/export", .files = true};
-    struct export_options options = {0};
+    struct export_options options = {};
 
     if (!command_line_read(line, &options) || !command_line_check(line, 0, 1))
         return line->code;
@@ -34,7 +34,7 @@ static const struct command_option export_options[] = {
      .value = "A",
      .offers = OFFER_AUTHOR,
      .text = "only events of A, in all its epochs (n1#ab12: in that one)"},
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 const struct command command_export = {

@@ -9,7 +9,7 @@
 
 static enum exit_code print_all(const struct json_values *values)
 {
-    struct text text = {0};
+    struct text text = {};
     int width = 0;
 
     for (size_t i = 0; i < values->count; i++)
@@ -30,8 +30,8 @@ static enum exit_code complain_of_conflict(const struct command_line *line, cons
                                            const struct json_values *values)
 {
     const char *end = *key == '-' ? "-- " : "";
-    struct text directory = {0};
-    struct text name = {0};
+    struct text directory = {};
+    struct text name = {};
 
     text_add_quoted(&directory, line->directory);
     text_add_quoted(&name, key);
@@ -154,8 +154,8 @@ static enum exit_code show_version(const struct command_line *line, struct ask q
 static enum exit_code run_get(struct command_line *line)
 {
     struct get_options options = {.question = {.files = true, .retry_ms = ASK_RETRY_MS}};
-    struct json_values values = {0};
-    struct text answer = {0};
+    struct json_values values = {};
+    struct text answer = {};
     enum exit_code code;
 
     if (command_line_read(line, &options) && options.history && options.newest)
@@ -197,7 +197,7 @@ static const struct command_option get_options[] = {
     ASK_COMPLETE_OPTION(struct get_options),
     ASK_PARTIAL_OPTION(struct get_options),
     KEYED_TIMEOUT_OPTION(struct get_options),
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 const struct command command_get = {

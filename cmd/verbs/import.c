@@ -57,7 +57,7 @@ static int read_source(void *context, void *buffer, size_t size)
 static enum exit_code copy_stream(const char *path, int *ret_file)
 {
     const char *place = getenv("TMPDIR");
-    struct text name = {0};
+    struct text name = {};
     enum exit_code code;
 
     text_print(&name, "%s/gossip-import-XXXXXX", place && *place ? place : "/tmp");
@@ -153,7 +153,7 @@ static enum exit_code complain_of_waiting(const struct source *source, struct go
 {
     struct gossip_held held;
     struct names *names;
-    struct text first = {0};
+    struct text first = {};
 
     if (gossip_held(gossip, &held, 1) > 0 && names_of(gossip, &names) == GOSSIP_OK) {
         text_print(&first, ", the first (%s:%" PRIu64 ") for ", names_get(names, held.dot.author),
@@ -218,7 +218,7 @@ static void tell_of_signer(const struct gossip_archive_floor *floor, struct text
 static enum exit_code tell(const struct source *source, const struct gossip_archive *archive,
                            const struct gossip_imported *imported, bool json)
 {
-    struct text text = {0};
+    struct text text = {};
 
     if (json) {
         json_archive(archive, imported, &source->floor, &text);
@@ -233,7 +233,7 @@ static enum exit_code tell(const struct source *source, const struct gossip_arch
             text_add_hex(&text, archive->cluster, GOSSIP_KEY_SIZE);
             tell_of_signer(&source->floor, &text);
         }
-        tell_of_floor(&source->floor, imported != NULL, &text);
+        tell_of_floor(&source->floor, imported != nullptr, &text);
     }
     text_add(&text, "\n");
     return output_print(&text);
@@ -245,7 +245,7 @@ static int take_in(struct source *source, struct gossip *gossip, struct gossip_a
                    struct gossip_imported *ret_imported)
 {
     struct gossip_archive again;
-    struct gossip_imported total = {0};
+    struct gossip_imported total = {};
     struct gossip_imported pass = {.waiting = 1};
 
     do {
@@ -294,7 +294,7 @@ static void tell_of_losses(struct gossip *gossip)
 static void tell_of_record(const struct subject *subject, const char *verb, const uint8_t *bytes,
                            size_t size)
 {
-    struct text text = {0};
+    struct text text = {};
 
     revocations_describe(subject, bytes, size, &text);
     complain("import: %s: %s", verb, text.failed ? "a record" : text.data);
@@ -306,7 +306,7 @@ static void tell_of_record(const struct subject *subject, const char *verb, cons
 static int find_revocations(struct source *source, const struct subject *subject)
 {
     const struct gossip_crypto *crypto = gossip_crypto_sodium();
-    struct gossip_archive archive = {0};
+    struct gossip_archive archive = {};
     struct archive_reader reader;
     struct archive_block block;
     int result = archive_open(&reader, crypto, read_source, source, &archive);
@@ -459,7 +459,7 @@ static enum exit_code run(struct command_line *line)
         if (code == EXIT_OK && source.cluster)
             code = compare_cluster(&source, &archive, cluster);
         if (code == EXIT_OK)
-            code = tell(&source, &archive, NULL, line->json);
+            code = tell(&source, &archive, nullptr, line->json);
     }
     if (source.file >= 0)
         close(source.file);
@@ -482,7 +482,7 @@ static const struct command_option import_options[] = {
      OPTION_TEXT(struct source, cluster),
      .value = "KEY",
      .text = "with --check: the public key of the cluster that it must belong to"},
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 const struct command command_import = {

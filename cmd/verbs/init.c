@@ -23,7 +23,7 @@
 #include "store/base/files.h"
 
 /* Reads the cluster's key from cluster_path, or makes one if that is NULL. */
-enum { TIMEOUT_MAX_MS = 3600 * 1000 };
+constexpr int TIMEOUT_MAX_MS = 3600 * 1000;
 
 static bool check_name(struct command_line *line, const char *name)
 {
@@ -63,7 +63,7 @@ static enum exit_code make_parents(const struct command_line *line)
     /* Messages advise `init --dir` with this path, so it counts even if it is named. */
     if (!usual || strcmp(line->directory, usual) != 0)
         return EXIT_OK;
-    for (const char *at = usual, *end; (end = strchr(at + 1, '/')) != NULL; at = end) {
+    for (const char *at = usual, *end; (end = strchr(at + 1, '/')) != nullptr; at = end) {
         int parent;
         int failure;
 
@@ -95,11 +95,11 @@ static bool has_file(const char *directory, const char *name)
 static enum exit_code tell(const struct new_node *node, bool json)
 {
     const struct directory *directory = &node->directory;
-    struct text text = {0};
+    struct text text = {};
     char *cluster_path = directory_file(directory, DIRECTORY_CLUSTER);
 
     if (json) {
-        json_made(node->identity, directory->path, node->cluster ? cluster_path : NULL, &text);
+        json_made(node->identity, directory->path, node->cluster ? cluster_path : nullptr, &text);
         text_add(&text, "\n");
     } else if (node->guest && node->guest->spares_old) {
         text_print(&text,
@@ -152,7 +152,7 @@ struct init_options {
 static enum exit_code run_init(struct command_line *line)
 {
     struct init_options options = {.name = default_name()};
-    struct gossip_cluster *cluster = NULL;
+    struct gossip_cluster *cluster = nullptr;
     struct new_node node = {.verb = "init"};
     enum exit_code code;
 
@@ -195,7 +195,7 @@ static const struct command_option init_options[] = {
      .text = "let the node admit others, evict any, or remove those that expire (none); to evict "
              "is as dangerous as the cluster's key"},
     SMALL_PAGES_OPTION,
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 const struct command command_init = {
@@ -258,7 +258,8 @@ static enum exit_code join_again(struct new_node *node, const char *path)
         code = EXIT_NO; /* As for any directory that has a node. */
     files_close(&files);
     /* The new key takes the store over when it first opens it. */
-    if (code == EXIT_OK && node->identity && files_open(&node->directory, NULL, &files) == EXIT_OK)
+    if (code == EXIT_OK && node->identity &&
+        files_open(&node->directory, nullptr, &files) == EXIT_OK)
         files_close(&files);
     directory_close(&node->directory);
     return code;
@@ -305,7 +306,7 @@ static const struct command_option join_options[] = {
      .value = "TIME",
      .text = "how long to wait for the inviter (10s)"},
     SMALL_PAGES_OPTION,
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 const struct command command_join = {

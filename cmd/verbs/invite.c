@@ -55,7 +55,7 @@ static enum exit_code revoke_one(const struct command_line *line, const char *wh
 
 static enum exit_code run(struct command_line *line)
 {
-    struct invite_options options = {0};
+    struct invite_options options = {};
     struct ask question = {.method = "GET", .path = "/v1/invitations"};
 
     keep_secrets_from_dumps();
@@ -79,7 +79,7 @@ static enum exit_code run(struct command_line *line)
         ask_add_number(&question, "expire_after_ms", options.expiry_ms);
         ask_add_number(&question, "may_return", options.may_return);
         ask_add(&question, "rights", rights_text(options.rights));
-        ask_add(&question, "address", *options.addresses ? options.addresses : NULL);
+        ask_add(&question, "address", *options.addresses ? options.addresses : nullptr);
     }
     return options.cluster ? ask_with_cluster_key(&question, line->directory, options.cluster)
                            : ask(&question, line->directory);
@@ -136,7 +136,7 @@ static const struct command_option options[] = {
      .value = "ID",
      .takes_invitation = true,
      .text = "take one back, by its id or its line"},
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 const struct command command_invite = {

@@ -47,11 +47,11 @@ static void add_identity(const struct gossip_identity *identity, struct text *te
 static enum exit_code run_key(struct command_line *line)
 {
     struct directory directory;
-    struct gossip_identity *identity = NULL;
-    struct text text = {0};
+    struct gossip_identity *identity = nullptr;
+    struct text text = {};
     enum exit_code code;
 
-    if (command_line_read(line, NULL) && line->count > 0)
+    if (command_line_read(line, nullptr) && line->count > 0)
         command_line_refuse_form(line, "too many arguments: this verb shows who the node is; for "
                                        "values use `gossip keys` and `gossip get`");
     if (!command_line_check(line, 0, 0))

@@ -20,7 +20,7 @@ struct keys_options {
 
 static void read_kind(struct command_line *line, void *field)
 {
-    if (option_find_word(line, &(unsigned){0}))
+    if (option_find_word(line, &(unsigned){}))
         option_read_text(line, field);
 }
 
@@ -99,7 +99,7 @@ static const struct command_option keys_options[] = {
     ASK_COMPLETE_OPTION(struct keys_options),
     ASK_PARTIAL_OPTION(struct keys_options),
     KEYED_TIMEOUT_OPTION(struct keys_options),
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 const struct command command_keys = {

@@ -93,7 +93,7 @@ static enum exit_code check_cases(struct lab *lab, const struct text *source, st
     unsigned node_count = 0;
 
     for (size_t i = 0; i < parameters_cases(&lab->parameters) && code == EXIT_OK; i++) {
-        struct script script = {0};
+        struct script script = {};
 
         parameters_choose(&lab->parameters, i);
         code = run_load(&lab->wish, source, &script);
@@ -114,7 +114,7 @@ static enum exit_code check_cases(struct lab *lab, const struct text *source, st
 
 static enum exit_code play_source(struct lab *lab, const struct text *source)
 {
-    struct script script = {0};
+    struct script script = {};
     enum exit_code code;
 
     if (parameters_cases(&lab->parameters) > 1 || lab->wish.is_csv ||
@@ -137,16 +137,16 @@ static void add_title(const struct ready_script *ready, struct text *text)
 
 static enum exit_code run_list(const struct lab *lab)
 {
-    struct text text = {0};
+    struct text text = {};
 
     for (size_t i = 0; i < ready_script_count; i++) {
         size_t start = text.size;
 
         if (lab->line->json) {
-            struct text title = {0};
+            struct text title = {};
 
             add_title(&ready_scripts[i], &title);
-            json_open(&text, NULL);
+            json_open(&text, nullptr);
             json_put_string(&text, "name", ready_scripts[i].name);
             json_put_text(&text, "title", &title);
             json_close_line(&text);
@@ -163,8 +163,8 @@ static enum exit_code run_list(const struct lab *lab)
 static enum exit_code run_new(struct lab *lab, const char *path)
 {
     const struct ready_script *ready = ready_find(lab->wish.name);
-    struct output output = {0};
-    struct text text = {0};
+    struct output output = {};
+    struct text text = {};
     char named[64];
     char quoted[4096];
     enum exit_code code = EXIT_OK;
@@ -326,7 +326,7 @@ static void read_figure_line(struct lab *lab, char *words, uint64_t typed, size_
 
     line->option = strncmp(words, "--", 2) == 0
                        ? command_find_option(line->command, words + 2, length - 2)
-                       : NULL;
+                       : nullptr;
     line->value = words + length + strspn(words + length, " \t");
     row = line->option ? UINT64_C(1) << (line->option - line->command->options) : 0;
     if (!(row & (FIGURE_OPTIONS | OPTION(SET) | OPTION(SEEDS))))
@@ -346,13 +346,13 @@ static enum exit_code read_figure_lines(struct lab *lab, char *lines)
 {
     bool has_seed = (lab->line->given & OPTION(SEED)) || lab->wish.place != &stage_sim;
     uint64_t typed = lab->line->given | (has_seed ? OPTION(SEEDS) : 0);
-    struct text name = {0};
+    struct text name = {};
     char problem[1024] = "";
     size_t set_count = 0;
     unsigned number = 0;
 
     complain_into(problem, sizeof(problem));
-    for (char *line; !lab->line->ended && (line = strsep(&lines, "\n")) != NULL; number++) {
+    for (char *line; !lab->line->ended && (line = strsep(&lines, "\n")) != nullptr; number++) {
         size_t length = strlen(line);
         int start = 0;
 
@@ -361,7 +361,7 @@ static enum exit_code read_figure_lines(struct lab *lab, char *lines)
         if (sscanf(line, " # figure: %n", &start) == 0 && start > 0)
             read_figure_line(lab, line + start, typed, &set_count);
     }
-    complain_into(NULL, 0);
+    complain_into(nullptr, 0);
     if (!lab->line->ended)
         return EXIT_OK;
     text_add_escaped(&name, lab->wish.name, strlen(lab->wish.name), TEXT_ESCAPE_TERMINAL);
@@ -372,10 +372,10 @@ static enum exit_code read_figure_lines(struct lab *lab, char *lines)
 
 static enum exit_code run_script(struct lab *lab, bool only_checks)
 {
-    struct text source = {0};
-    struct text text = {0};
+    struct text source = {};
+    struct text text = {};
     enum exit_code code = run_read(lab->wish.name, &source);
-    char *lines = NULL;
+    char *lines = nullptr;
 
     if (code == EXIT_OK && (lab->line->given & OPTION(FIGURE))) {
         lines = room_copy(source.data, source.size);
@@ -408,7 +408,7 @@ static enum exit_code run_scripts(struct lab *lab, char **names, int count)
 /* Joins arguments into one line. */
 static char *join(char **arguments, int count)
 {
-    struct text line = {0};
+    struct text line = {};
 
     for (int i = 0; i < count; i++) {
         text_add(&line, i > 0 && arguments[i][0] != ' ' ? " " : "");
@@ -434,8 +434,8 @@ static enum exit_code run_up(struct lab *lab, char **arguments, int count)
     if (lab->wish.place == &stage_sim)
         lab->wish.place = &stage_local;
     nodes = join(arguments, count);
-    code = hand_up(&lab->wish, nodes, *lab->period.text ? lab->period.text : NULL,
-                   *lab->absent.text ? lab->absent.text : NULL);
+    code = hand_up(&lab->wish, nodes, *lab->period.text ? lab->period.text : nullptr,
+                   *lab->absent.text ? lab->absent.text : nullptr);
     free(nodes);
     return code;
 }
@@ -520,7 +520,7 @@ static const struct {
     [FORM_WAIT] = {"wait", 0, 1, OPTION(OUT), "a time such as 10s"},
     [FORM_STATUS] = {"status", 0, 0, OPTION(OUT), "no argument"},
     [FORM_DOWN] = {"down", 0, 0, OPTION(OUT), "no argument"},
-    [FORM_STATEMENT] = {"a statement", 0, INT_MAX, OPTION(OUT), NULL},
+    [FORM_STATEMENT] = {"a statement", 0, INT_MAX, OPTION(OUT), nullptr},
 };
 
 static bool has_ending(const char *file, const char *ending)
@@ -632,7 +632,7 @@ static enum exit_code run_form(struct lab *lab)
     case FORM_CHECK:
         return run_script(lab, true);
     case FORM_REPORT:
-        return run_report(lab, count > 1 ? words[2] : NULL);
+        return run_report(lab, count > 1 ? words[2] : nullptr);
     case FORM_UP:
         return run_up(lab, words + 1, count);
     case FORM_WAIT:
@@ -780,7 +780,7 @@ static const struct command_option lab_options[] = {
          OPTION_FLAG(struct lab, extras.has_exchanges),
          .text =
              "of report --svg, --csv, --shiviz and --perfetto: also each exchange of a run on sim"},
-    {NULL},
+    {nullptr},
 };
 
 const struct command command_lab = {

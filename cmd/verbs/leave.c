@@ -10,14 +10,16 @@
 #include "cmd/verbs/common/ask.h"
 #include "gossip/base/least.h"
 
-enum { DEFAULT_MS = 60000, LAST_MS = 24 * 3600 * 1000, GRACE_MS = 30000 };
+constexpr int DEFAULT_MS = 60000;
+constexpr int LAST_MS = 24 * 3600 * 1000;
+constexpr int GRACE_MS = 30000;
 
 /* Even with a shorter timeout, the node gets so long to save its last event. */
-enum { COMMIT_MS = 2000 };
+constexpr int COMMIT_MS = 2000;
 
 static void warn_of_key(const char *directory)
 {
-    struct text path = {0};
+    struct text path = {};
 
     text_print(&path, "%s/" DIRECTORY_CLUSTER, directory);
     if (!path.failed && access(path.data, F_OK) == 0)
@@ -29,7 +31,7 @@ static void warn_of_key(const char *directory)
 
 static enum exit_code leave(const struct command_line *line, uint32_t timeout_ms)
 {
-    struct text unshown = {0};
+    struct text unshown = {};
     char timeout[24];
     uint64_t end_ms = now_ms() + timeout_ms;
     enum exit_code code = ask(
@@ -86,7 +88,7 @@ static const struct command_option options[] = {
      OPTION_SECONDS(struct leave_options, timeout_ms, 0, LAST_MS),
      .value = "TIME",
      .text = "how long to wait for another member: 500ms, 10s, 2m or 1h (60s)"},
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 const struct command command_leave = {

@@ -74,7 +74,7 @@ static enum exit_code run_log(struct command_line *line)
     export_check(line, request.format);
     if (!line->ended && request.is_short && request.format != EXPORT_NONE)
         command_line_refuse(line, "an export needs whole clocks: leave out --short");
-    ask_add(&request.question, "short", request.is_short ? "1" : NULL);
+    ask_add(&request.question, "short", request.is_short ? "1" : nullptr);
     if (command_line_check(line, 0, 0)) {
         if (request.authors.size > 0)
             ask_add(&request.question, "author", request.authors.data);
@@ -84,7 +84,7 @@ static enum exit_code run_log(struct command_line *line)
             code = EXIT_MEMORY;
         } else if (request.format != EXPORT_NONE) {
             code =
-                export_log(&request.question, line->directory, request.format, &(struct output){0});
+                export_log(&request.question, line->directory, request.format, &(struct output){});
         } else {
             code = ask(&request.question, line->directory);
         }
@@ -164,7 +164,7 @@ static const struct command_option log_options[] = {
      .text = "print a table with a row for each event"},
     ASK_COMPLETE_OPTION(struct request),
     KEYED_TIMEOUT_OPTION(struct request),
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 const struct command command_log = {

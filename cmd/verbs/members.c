@@ -4,7 +4,8 @@
 #include "cmd/answers/fields.h"
 #include "cmd/verbs/common/ask.h"
 
-static const struct command_option members_options[] = {{ASK_FORMER}, {ASK_SHORT}, {.name = NULL}};
+static const struct command_option members_options[] = {
+    {ASK_FORMER}, {ASK_SHORT}, {.name = nullptr}};
 
 const struct command command_members = {
     .name = "members",

@@ -20,7 +20,7 @@ static int open_signals(struct gossip_server *server)
     sigset_t signals;
 
     signals_to_end(&signals);
-    if (sigprocmask(SIG_BLOCK, &signals, NULL) == 0)
+    if (sigprocmask(SIG_BLOCK, &signals, nullptr) == 0)
         server->own = signalfd(-1, &signals, SFD_NONBLOCK | SFD_CLOEXEC);
     if (server->own < 0)
         return complain_of_errno("cannot wait for signals on", server->directory.path,
@@ -45,7 +45,7 @@ static bool is_signalled(struct gossip_server *server)
 
 static void notify(struct gossip_server *server, const char *state)
 {
-    const char *reason = notify_manager(state) ? NULL : strerror(errno);
+    const char *reason = notify_manager(state) ? nullptr : strerror(errno);
 
     if (!reason)
         return;
@@ -57,7 +57,7 @@ static void notify(struct gossip_server *server, const char *state)
 /* What it prints is a configuration file. */
 static enum exit_code check(struct gossip_server *server, const struct command_line *line)
 {
-    struct text text = {0};
+    struct text text = {};
     enum exit_code code;
     int result;
 

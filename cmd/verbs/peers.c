@@ -10,7 +10,7 @@
 /* A terminal that a program has made for itself tells no width, and counts as a pipe. */
 static bool is_narrow_terminal(void)
 {
-    enum { WHOLE_TABLE_COLUMNS = 190 };
+    constexpr int WHOLE_TABLE_COLUMNS = 190;
     struct winsize size;
 
     return ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 &&
@@ -19,21 +19,22 @@ static bool is_narrow_terminal(void)
 
 static enum exit_code run_peers(struct command_line *line)
 {
-    enum { FORMER = 1, SHORT = 2 }; /* The rows, as bits. */
+    constexpr int FORMER = 1;
+    constexpr int SHORT = 2; /* The rows, as bits. */
     struct ask question = {.method = "GET", .path = "/v1/peers"};
 
-    if (!command_line_read(line, NULL) || !command_line_check(line, 0, 0))
+    if (!command_line_read(line, nullptr) || !command_line_check(line, 0, 0))
         return line->code;
     question.plain = !line->json;
-    ask_add(&question, "former", line->given & FORMER ? "1" : NULL);
-    ask_add(&question, "short", line->given & SHORT ? "1" : NULL);
+    ask_add(&question, "former", line->given & FORMER ? "1" : nullptr);
+    ask_add(&question, "short", line->given & SHORT ? "1" : nullptr);
     /* Scripts rely on all columns, and only keys tell former members apart. */
     if (question.plain && !(line->given & FORMER) && is_narrow_terminal())
         ask_add(&question, "narrow", "1");
     return ask(&question, line->directory);
 }
 
-static const struct command_option peers_options[] = {{ASK_FORMER}, {ASK_SHORT}, {.name = NULL}};
+static const struct command_option peers_options[] = {{ASK_FORMER}, {ASK_SHORT}, {.name = nullptr}};
 
 const struct command command_peers = {
     .name = "peers",

@@ -76,7 +76,7 @@ static enum exit_code find_cluster(struct command_line *line, const char *text,
 /* Keeps one byte more than a record may have, so that a longer file is noticed. */
 static enum exit_code read_record(const char *path, uint8_t *record, size_t *ret_size)
 {
-    struct text text = {0};
+    struct text text = {};
     enum exit_code code = exit_for(input_read_up_to(
         path, GOSSIP_RECORD_MAX, "name a file that `gossip proof` has written", &text));
 
@@ -89,13 +89,13 @@ static enum exit_code read_record(const char *path, uint8_t *record, size_t *ret
 
 static enum exit_code tell(const struct command_line *line, const struct shown_proof *shown)
 {
-    struct text text = {0};
+    struct text text = {};
 
     if (line->json) {
-        json_proof(NULL, shown, &text);
+        json_proof(nullptr, shown, &text);
         text_add(&text, "\n");
     } else {
-        plain_proof(NULL, shown, &text);
+        plain_proof(nullptr, shown, &text);
     }
     return output_print(&text);
 }
@@ -135,7 +135,7 @@ static enum exit_code run_check(struct command_line *line, const char *path,
 
 static enum exit_code run(struct command_line *line)
 {
-    struct proof_options options = {0};
+    struct proof_options options = {};
     const char *what;
     bool has_argument;
 
@@ -168,7 +168,7 @@ static const struct command_option proof_options[] = {
      OPTION_TEXT(struct proof_options, cluster),
      .value = "KEY",
      .text = "for check: the cluster's public key, 64 hex digits (else the node's)"},
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 const struct command command_proof = {

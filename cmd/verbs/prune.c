@@ -7,11 +7,9 @@
 #include "cmd/args/amount.h"
 #include "cmd/verbs/common/ask.h"
 
-enum {
-    DEFAULT_MS = 2000,
-    LAST_MS = 3600 * 1000,
-    ANSWER_MS = 25 * 3600 * 1000, /* The node ends the request after a day. */
-};
+constexpr int DEFAULT_MS = 2000;
+constexpr int LAST_MS = 3600 * 1000;
+constexpr int ANSWER_MS = 25 * 3600 * 1000; /* The node ends the request after a day. */
 
 struct prune_options {
     struct gossip_retention rules;
@@ -72,7 +70,7 @@ static const struct command_option options[] = {
      .text =
          "how long to wait for a member or reader that holds pruning back (2s); unless it is 0, "
          "answers on a slow line get up to 15s"},
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 const struct command command_prune = {

@@ -14,7 +14,7 @@
 static enum exit_code publish_one(struct ask question, const char *data, const char *directory)
 {
     bool is_input = strcmp(data, "-") == 0;
-    struct text input = {0};
+    struct text input = {};
     enum exit_code code = is_input ? input_read_data("publish", data, &input) : EXIT_OK;
 
     question.body = is_input ? input.data : data;
@@ -42,7 +42,7 @@ static enum exit_code run_publish(struct command_line *line)
                      .unsure = "the event may or may not be written: look with `gossip log` "
                                "before publishing it again"}};
     struct ask *question = &options.question;
-    struct text cursor = {0};
+    struct text cursor = {};
     enum exit_code code;
 
     if (!command_line_read(line, &options) || !command_line_check(line, options.lines ? 0 : 1, 1))
@@ -95,7 +95,7 @@ static const struct command_option publish_options[] = {
      .value = "TIME",
      .text = "how long to wait for events of CURSOR that are not here yet, and for K members "
              "(default 10s)"},
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 const struct command command_publish = {

@@ -35,9 +35,9 @@ static bool is_plain_delete(const struct writing *writing)
 static enum exit_code write_key(const struct writing *writing, const char *key)
 {
     struct ask question = writing->question;
-    struct text context = {0};
-    struct text seen = {0};
-    struct text value = {0};
+    struct text context = {};
+    struct text seen = {};
+    struct text value = {};
     enum exit_code code =
         input_read_token(writing->if_match ? writing->if_match : writing->context, &context);
 
@@ -61,10 +61,10 @@ static enum exit_code write_key(const struct writing *writing, const char *key)
             writing->if_match       ? "unchanged"
             : writing->if_absent    ? "absent"
             : writing->only_repeats ? "never"
-                                    : NULL);
+                                    : nullptr);
     ask_add(&question, "once", writing->once);
     ask_add_number(&question, "ttl_ms", writing->ttl_ms);
-    ask_add(&question, "failover", writing->fails_over ? "1" : NULL);
+    ask_add(&question, "failover", writing->fails_over ? "1" : nullptr);
     if (code == EXIT_OK)
         code = ask(&question, writing->line->directory);
     text_clear(&context);
@@ -239,7 +239,7 @@ static const struct command_option put_options[] = {
      OPTION_FLAG(struct writing, if_absent),
      .text = "write only if the key has no value at this node, else exit with 5"},
     WRITING_OPTIONS,
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 static const struct command_option delete_options[] = {
@@ -255,7 +255,7 @@ static const struct command_option delete_options[] = {
      OPTION_FLAG(struct writing, only_checks),
      .text = "with these two: write nothing, count the keys, and show the first ones"},
     WRITING_OPTIONS,
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 const struct command command_put = {

@@ -24,7 +24,8 @@
 #include "store/base/lock.h"
 #include "store/sqlite/sqlite.h"
 
-enum { EXPLANATION_SIZE = 1024, LOST_KEYS_SIZE = 2000 };
+constexpr int EXPLANATION_SIZE = 1024;
+constexpr int LOST_KEYS_SIZE = 2000;
 
 #define RESUMED                                                                                    \
     "An interrupted recovery was completed; the old files are kept beside the new ones, with its " \
@@ -77,7 +78,7 @@ static int show_record(void *context, const struct gossip_record *record)
     struct showing *showing = context;
 
     if (record->kind == GOSSIP_RECORD_META && strcmp(meta->name, "key") == 0 &&
-        meta->bytes != NULL && meta->size == GOSSIP_KEY_SIZE) {
+        meta->bytes != nullptr && meta->size == GOSSIP_KEY_SIZE) {
         memcpy(showing->recovering->key, meta->bytes, GOSSIP_KEY_SIZE);
         showing->recovering->has_key = true;
     }
@@ -91,7 +92,7 @@ static int show_salvage(void *context, gossip_record_visit *visit, void *visit_c
     char *path;
     int error;
 
-    recovering->salvaged = (struct gossip_salvaged){0};
+    recovering->salvaged = (struct gossip_salvaged){};
     if (!recovering->had_store)
         return GOSSIP_OK;
     path = directory_file(&recovering->directory, ASIDE_SALVAGE);
@@ -165,7 +166,7 @@ static void note_limit(struct recovering *recovering, const struct gossip *gossi
     for (size_t i = 0; recovering->has_key && host_member(gossip, i, &member) >= 0; i++) {
         if (!member.writes || memcmp(member.key, recovering->key, GOSSIP_KEY_SIZE) != 0)
             continue;
-        if (limit_read(member.writes, &recovering->limit) != NULL)
+        if (limit_read(member.writes, &recovering->limit) != nullptr)
             recovering->limit = (struct write_limit){.is_set = true};
     }
 }
@@ -176,8 +177,8 @@ static int open_node(const struct recovering *recovering, struct gossip_store *s
 {
     return directory_start(
         recovering->directory.path,
-        (struct gossip_options){.store = store, .identity = recovering->identity}, complaint, NULL,
-        ret_gossip);
+        (struct gossip_options){.store = store, .identity = recovering->identity}, complaint,
+        nullptr, ret_gossip);
 }
 
 static void note_lost(void *context, const char *key)
@@ -300,11 +301,10 @@ static enum exit_code refuse_to_lose(const struct recovering *recovering)
 
 /* ---- A sound store. ---- */
 
-static void count_fault(void *context, const char *fault)
+static void count_fault(void *context, const char *)
 {
     uint64_t *faults = context;
 
-    (void)fault;
     (*faults)++;
 }
 
@@ -320,7 +320,7 @@ static int find_faults(const struct recovering *recovering, struct gossip_store 
         return error;
     error = gossip_sqlite_check(store, count_fault, ret_faults);
     if (error == GOSSIP_OK)
-        error = gossip_verify(gossip, count_fault, ret_faults, NULL);
+        error = gossip_verify(gossip, count_fault, ret_faults, nullptr);
     gossip_destroy(gossip);
     return error;
 }
@@ -397,7 +397,7 @@ static enum exit_code refuse_newer(const struct recovering *recovering)
 static struct write_limit old_limit(const struct recovering *recovering)
 {
     const struct directory *directory = &recovering->directory;
-    struct gossip_identity *old = NULL;
+    struct gossip_identity *old = nullptr;
     struct write_limit limit = recovering->limit;
     struct complaint complaint;
 
@@ -501,12 +501,12 @@ static void tell_of_start(const struct recovering *recovering, struct text *text
 static enum exit_code tell(const struct recovering *recovering, const char *state, bool json)
 {
     const char *path = recovering->directory.path;
-    struct text text = {0};
+    struct text text = {};
 
     if (json) {
         json_recovered(path, &recovering->recovered, &recovering->floor,
                        recovering->salvaged.unreadable,
-                       recovering->stamp[0] ? recovering->stamp : NULL, recovering->has_double,
+                       recovering->stamp[0] ? recovering->stamp : nullptr, recovering->has_double,
                        recovering->archive, &text);
         text_add(&text, "\n");
     } else {
@@ -550,7 +550,7 @@ static void tell_of_floor(const struct recovering *recovering, struct text *text
 static enum exit_code tell_recovered(const struct recovering *recovering, bool json)
 {
     const struct gossip_recovered *recovered = &recovering->recovered;
-    struct text state = {0};
+    struct text state = {};
     enum exit_code code;
 
     if (!recovering->had_store)
@@ -630,7 +630,7 @@ static enum exit_code rebuild(struct command_line *line, const struct recover_op
     if (code == EXIT_OK && options->new_key && !recovering->identity->certificate.limit.is_set &&
         old_limit(recovering).is_set) {
         gossip_identity_destroy(recovering->identity);
-        recovering->identity = NULL;
+        recovering->identity = nullptr;
         recovering->has_waiting = false;
         recovering->lost_keys[0] = '\0';
         code = build(line, options, recovering);
@@ -655,7 +655,7 @@ static int take_backup(void *context, const struct gossip_record *record)
     bool *is_backup = context;
 
     if (record->kind == GOSSIP_RECORD_META && strcmp(record->as.meta.name, "backup") == 0)
-        *is_backup = record->as.meta.bytes == NULL && record->as.meta.number != 0;
+        *is_backup = record->as.meta.bytes == nullptr && record->as.meta.number != 0;
     return record->kind != GOSSIP_RECORD_META; /* Stop after these: meta records come first. */
 }
 
@@ -702,7 +702,7 @@ static enum exit_code is_all(const struct recover_options *options, struct recov
         return code;
     *ret_is_all = strcmp(gossip_identity_name(recovering->identity), options->name) == 0;
     gossip_identity_destroy(recovering->identity);
-    recovering->identity = NULL;
+    recovering->identity = nullptr;
     return EXIT_OK;
 }
 
@@ -810,7 +810,7 @@ static enum exit_code keep_key(const struct command_line *line, struct recoverin
 
 static bool read_options(struct command_line *line, struct recover_options *ret_options)
 {
-    struct recover_options options = {0};
+    struct recover_options options = {};
 
     if (!command_line_read(line, &options) || !command_line_check(line, 0, 0))
         return false;
@@ -819,8 +819,8 @@ static bool read_options(struct command_line *line, struct recover_options *ret_
     else if (options.keep_key && (options.empty || options.force))
         command_line_refuse(line, "--keep-key changes no event; --empty and --force do not go with "
                                   "it");
-    else if (options.new_key != (options.name != NULL) ||
-             options.new_key != (options.cluster != NULL))
+    else if (options.new_key != (options.name != nullptr) ||
+             options.new_key != (options.cluster != nullptr))
         command_line_refuse(line,
                             "--new-key, --name N and --cluster KEYFILE go together: the cluster "
                             "admits a new node");
@@ -831,7 +831,7 @@ static bool read_options(struct command_line *line, struct recover_options *ret_
 static enum exit_code run(struct command_line *line)
 {
     struct recover_options options;
-    struct recovering recovering = {0};
+    struct recovering recovering = {};
     struct complaint complaint;
     enum exit_code code;
 
@@ -880,7 +880,7 @@ static const struct command_option recover_options[] = {
     {.name = "keep-key",
      OPTION_FLAG(struct recover_options, keep_key),
      .text = "for a node that stopped because a copy of it ran: forget that"},
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 const struct command command_recover = {

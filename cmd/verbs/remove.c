@@ -10,7 +10,7 @@
 #include "cmd/verbs/common/ask.h"
 #include "gossip/base/crypto.h"
 
-enum { NAMES_MAX = 200 };
+constexpr int NAMES_MAX = 200;
 
 struct remove_options {
     const char *cluster;
@@ -23,8 +23,8 @@ static enum exit_code run(struct command_line *line)
     struct ask question = {.method = "POST",
                            .path = "/v1/remove",
                            .unsure = "they may be removed: repeat the command"};
-    struct remove_options options = {0};
-    struct text names = {0};
+    struct remove_options options = {};
+    struct text names = {};
     enum exit_code code;
 
     if (command_line_read(line, &options) && options.silent_ms > 0 && line->count > 0)
@@ -59,7 +59,7 @@ static const struct command_option options[] = {
     {.name = "force",
      OPTION_FLAG(struct remove_options, force),
      .text = "allow the node to remove itself; with --silent-for, half of the members or more"},
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 const struct command command_remove = {

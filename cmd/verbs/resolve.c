@@ -11,8 +11,11 @@
 #include "gossip/base/least.h"
 
 /* How old equal values must be before resolve writes them once more. Their writer goes first. */
-enum { OWN_AGE_MS = 2000, OWN_SPREAD_MS = 1000, OTHER_AGE_MS = 5000, OTHER_SPREAD_MS = 5000 };
-enum { LOOK_MS = 100 };
+constexpr int OWN_AGE_MS = 2000;
+constexpr int OWN_SPREAD_MS = 1000;
+constexpr int OTHER_AGE_MS = 5000;
+constexpr int OTHER_SPREAD_MS = 5000;
+constexpr int LOOK_MS = 100;
 
 struct resolving {
     struct merging merging;
@@ -26,11 +29,11 @@ static enum exit_code draw_wait(const struct resolving *resolving, const struct 
                                 uint64_t *ret_wait_ms)
 {
     struct gossip_time *time = gossip_system_time();
-    struct text status = {0};
+    struct text status = {};
     enum exit_code code = ask(
         &(struct ask){.method = "GET", .path = "/v1/status", .is_passive = true, .answer = &status},
         resolving->merging.line->directory);
-    char *author = code == EXIT_OK ? json_read_string(status.data, status.size, "author") : NULL;
+    char *author = code == EXIT_OK ? json_read_string(status.data, status.size, "author") : nullptr;
     size_t size = strcspn(value->dot, ":");
     bool is_own = author && strlen(author) == size && memcmp(author, value->dot, size) == 0;
     uint64_t now = now_wall_ms();
@@ -40,7 +43,7 @@ static enum exit_code draw_wait(const struct resolving *resolving, const struct 
 
     if (time->ops->random(time, (uint8_t *)&lot, sizeof(lot)) < 0)
         lot = (uint32_t)now; /* It only has to differ between the nodes. */
-    if (when_read(value->time, now, &written_ms) != NULL || written_ms > now)
+    if (when_read(value->time, now, &written_ms) != nullptr || written_ms > now)
         written_ms = now;
     age_ms = is_own ? OWN_AGE_MS + lot % OWN_SPREAD_MS : OTHER_AGE_MS + lot % OTHER_SPREAD_MS;
     *ret_wait_ms = age_ms - least(age_ms, now - written_ms);
@@ -60,9 +63,9 @@ static enum exit_code await_others(struct resolving *resolving, const struct jso
     if (code != EXIT_OK)
         return code;
     do {
-        struct json_values present = {0};
+        struct json_values present = {};
 
-        poll(NULL, 0, (int)least(LOOK_MS, timeout_until(end_ms)));
+        poll(nullptr, 0, (int)least(LOOK_MS, timeout_until(end_ms)));
         code = merging_read(&resolving->merging, &present);
         resolving->has_changed = code == EXIT_OK && strcmp(present.context, values->context) != 0;
         json_values_clear(&present);
@@ -73,7 +76,7 @@ static enum exit_code await_others(struct resolving *resolving, const struct jso
 static enum exit_code resolve(struct resolving *resolving, const struct json_values *values)
 {
     struct merging *merging = &resolving->merging;
-    struct text text = {0};
+    struct text text = {};
     enum exit_code code;
 
     if (values->count == 0)
@@ -139,7 +142,7 @@ static enum exit_code run_resolve(struct command_line *line)
     if (resolving.prefix)
         return resolve_prefix(&resolving.merging, resolving.prefix);
     do {
-        struct json_values values = {0};
+        struct json_values values = {};
 
         resolving.has_changed = false;
         code = merging_read(&resolving.merging, &values);
@@ -179,7 +182,7 @@ static const struct command_option resolve_options[] = {
      OPTION_FLAG(struct resolving, merging.only_checks),
      .text = "with --prefix: write nothing, and show what each key would get"},
     KEYED_TIMEOUT_OPTION(struct merging), /* It is the first member. */
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 const struct command command_resolve = {

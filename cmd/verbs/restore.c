@@ -64,10 +64,10 @@ static enum exit_code check(const struct command_line *line, const struct gossip
  * its first, until a peer shows it another: see first_epoch.h. */
 static enum exit_code tell(const struct command_line *line, const char *stamp, bool has_written)
 {
-    struct text text = {0};
+    struct text text = {};
 
     if (line->json) {
-        json_open(&text, NULL);
+        json_open(&text, nullptr);
         json_put_string(&text, "restored", line->directory);
         json_put_string(&text, "kept", stamp);
         if (!has_written)
@@ -104,8 +104,8 @@ static enum exit_code restore(const struct command_line *line, const struct dire
                               const char *backup, struct restored *ret_restored)
 {
     char *stamp = ret_restored->stamp;
-    struct gossip_identity *own = NULL;
-    struct files files = {0};
+    struct gossip_identity *own = nullptr;
+    struct files files = {};
     bool is_pending = false;
     enum exit_code code = aside_is_pending(directory, &is_pending);
 
@@ -141,12 +141,12 @@ static enum exit_code run(struct command_line *line)
 {
     struct directory directory;
     struct complaint complaint;
-    struct restored restored = {0};
+    struct restored restored = {};
     bool has_key = false;
     enum exit_code code;
     int lock;
 
-    if (!command_line_read(line, NULL) || !command_line_check(line, 1, 1))
+    if (!command_line_read(line, nullptr) || !command_line_check(line, 1, 1))
         return line->code;
     code = directory_open(line->directory, EXIT_CONFIGURATION, &directory);
     if (code != EXIT_OK)
@@ -165,7 +165,7 @@ static enum exit_code run(struct command_line *line)
     if (code == EXIT_OK)
         code = kept_members_give(&directory, &restored.members);
     if (code == EXIT_OK)
-        code = tell(line, restored.had_store ? restored.stamp : NULL, restored.has_written);
+        code = tell(line, restored.had_store ? restored.stamp : nullptr, restored.has_written);
     kept_members_clear(&restored.members);
     directory_close(&directory);
     return code;

@@ -9,7 +9,7 @@
 /* Prints each problem of the node in one line. Returns EXIT_NO if there are any. */
 static enum exit_code complain_of_problems(const char *directory)
 {
-    struct text problems = {0};
+    struct text problems = {};
     enum exit_code code = ask(
         &(struct ask){.method = "GET", .path = "/v1/problems", .plain = true, .answer = &problems},
         directory);
@@ -27,15 +27,17 @@ static enum exit_code complain_of_problems(const char *directory)
 
 static enum exit_code run_status(struct command_line *line)
 {
-    enum { EXIT_CODE = 1, FORMER = 2, SHORT = 4 }; /* The rows, as bits. */
+    constexpr int EXIT_CODE = 1;
+    constexpr int FORMER = 2;
+    constexpr int SHORT = 4; /* The rows, as bits. */
     struct ask question = {.method = "GET", .path = "/v1/status"};
     enum exit_code code;
 
-    if (!command_line_read(line, NULL) || !command_line_check(line, 0, 0))
+    if (!command_line_read(line, nullptr) || !command_line_check(line, 0, 0))
         return line->code;
     question.plain = !line->json;
-    ask_add(&question, "former", line->given & FORMER ? "1" : NULL);
-    ask_add(&question, "short", line->given & SHORT ? "1" : NULL);
+    ask_add(&question, "former", line->given & FORMER ? "1" : nullptr);
+    ask_add(&question, "short", line->given & SHORT ? "1" : nullptr);
     code = ask(&question, line->directory);
     return code == EXIT_OK && (line->given & EXIT_CODE) ? complain_of_problems(line->directory)
                                                         : code;
@@ -49,7 +51,7 @@ static const struct command_option status_options[] = {
              "runs-twice"},
     {ASK_FORMER},
     {ASK_SHORT},
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 const struct command command_status = {

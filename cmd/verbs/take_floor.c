@@ -9,14 +9,14 @@ struct take_options {
 
 static enum exit_code run(struct command_line *line)
 {
-    struct take_options options = {0};
+    struct take_options options = {};
 
     if (!command_line_read(line, &options) || !command_line_check(line, 1, 1))
         return line->code;
     return ask(&(struct ask){.method = "POST",
                              .path = "/v1/take-floor",
                              .arguments = {{"name", line->arguments[0]},
-                                           {options.force ? "force" : NULL, "1"}},
+                                           {options.force ? "force" : nullptr, "1"}},
                              .plain = !line->json,
                              .unsure = "look with `gossip status`"},
                line->directory);
@@ -26,7 +26,7 @@ static const struct command_option options[] = {
     {.name = "force",
      OPTION_FLAG(struct take_options, force),
      .text = "also from a limited member, which can then change any value"},
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 const struct command command_take_floor = {

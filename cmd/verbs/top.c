@@ -16,14 +16,13 @@
 #include "cmd/client/client.h"
 #include "cmd/verbs/common/ask.h"
 
-enum {
-    REDRAW_MS = 1000,
-    LATE_MS = 2000,      /* Say that the node does not answer. */
-    LABEL_COLUMNS = 9,   /* Of the first lines, such as "health". */
-    NARROW_COLUMNS = 60, /* Below this, too little of a member's sentence would be left. */
-    EVENT_ROWS = 5,      /* Many members leave so many rows to events, with their heading, */
-    MEMBER_ROWS = 8,     /* unless fewer than these would be left for them. */
-};
+constexpr int REDRAW_MS = 1000;
+constexpr int LATE_MS = 2000;    /* Say that the node does not answer. */
+constexpr int LABEL_COLUMNS = 9; /* Of the first lines, such as "health". */
+/* Below this, too little of a member's sentence would be left. */
+constexpr int NARROW_COLUMNS = 60;
+constexpr int EVENT_ROWS = 5;  /* Many members leave so many rows to events, with their heading, */
+constexpr int MEMBER_ROWS = 8; /* unless fewer than these would be left for them. */
 
 struct top {
     struct directory directory;
@@ -173,7 +172,7 @@ static enum exit_code send_request(struct top *top)
              top->screen.columns < NARROW_COLUMNS, colour_is_wanted(STDOUT_FILENO));
     top->asked_ms = now_ms();
     top->client.patience_ms = REDRAW_MS;
-    if (!client_send(&top->client, "GET", target, true, NULL, 0)) {
+    if (!client_send(&top->client, "GET", target, true, nullptr, 0)) {
         set_trouble(top, "the node does not answer");
         client_close(&top->client);
     }
@@ -182,8 +181,8 @@ static enum exit_code send_request(struct top *top)
 
 static void read_answer(struct top *top)
 {
-    struct text body = {0};
-    struct text error = {0};
+    struct text body = {};
+    struct text error = {};
     struct http_head head;
     char buffer[4096];
     int size = client_head(&top->client, &head);
@@ -225,7 +224,7 @@ static enum exit_code ask_if_due(struct top *top)
 
 static void read_keys(struct top *top)
 {
-    char buffer[256] = {0};
+    char buffer[256] = {};
     ssize_t size = read(STDIN_FILENO, buffer, sizeof(buffer) - 1);
 
     if (size == 0 || (size < 0 && errno != EINTR && errno != EAGAIN))
@@ -253,8 +252,8 @@ static enum exit_code suspend(struct top *top)
     signals_to_end(&stop);
     sigaddset(&stop, SIGTSTP);
     raise(SIGTSTP);
-    sigprocmask(SIG_UNBLOCK, &stop, NULL);
-    sigprocmask(SIG_BLOCK, &stop, NULL);
+    sigprocmask(SIG_UNBLOCK, &stop, nullptr);
+    sigprocmask(SIG_BLOCK, &stop, nullptr);
     return code;
 }
 
@@ -303,7 +302,7 @@ static enum exit_code open_signals(struct top *top)
     sigaddset(&signals, SIGTSTP);
     sigaddset(&signals, SIGCONT);
     sigaddset(&signals, SIGWINCH);
-    if (sigprocmask(SIG_BLOCK, &signals, NULL) == 0)
+    if (sigprocmask(SIG_BLOCK, &signals, nullptr) == 0)
         top->signals = signalfd(-1, &signals, SFD_NONBLOCK | SFD_CLOEXEC);
     if (top->signals < 0)
         return complain_of_system("cannot wait for signals on", top->directory.path,
@@ -349,7 +348,7 @@ static enum exit_code run_top(struct command_line *line)
 {
     struct ask once = {.method = "GET", .path = "/v1/live", .arguments = {{"limit", "10"}}};
 
-    if (!command_line_read(line, NULL) || !command_line_check(line, 0, 0))
+    if (!command_line_read(line, nullptr) || !command_line_check(line, 0, 0))
         return line->code;
     once.plain = !line->json;
     return screen_is_there() && line->given == 0 && !line->json ? follow(line->directory)
@@ -358,7 +357,7 @@ static enum exit_code run_top(struct command_line *line)
 
 static const struct command_option top_options[] = {
     {.name = "once", .text = "print it once, as without a terminal"},
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 const struct command command_top = {

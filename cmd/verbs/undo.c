@@ -16,7 +16,7 @@
 #include "cmd/verbs/common/preview.h"
 #include "cmd/verbs/common/undo_hint.h"
 
-enum { PRINTED_AT_ONCE = 65536 };
+constexpr int PRINTED_AT_ONCE = 65536;
 
 #define STALE   "it was written while undo ran"
 #define STOPPED "undo has stopped, and may not be able to plan this again"
@@ -101,7 +101,7 @@ static void note_step(struct undoing *undoing, struct json_step *step, const cha
     if (undoing->writes && is_write) {
         *ROOM_ADD(undoing->plan, undoing->count, undoing->capacity) =
             (struct planned){.old = step->old, .may_be_absent = step->is_absent};
-        step->old = (struct json_values){0};
+        step->old = (struct json_values){};
     }
     if (undoing->lines.size >= PRINTED_AT_ONCE)
         print_lines(undoing);
@@ -128,7 +128,7 @@ static void give_up(struct undoing *undoing, struct planned *planned, const char
     planned->is_done = true;
     undoing->refused++;
     if (undoing->json) {
-        json_open(lines, NULL);
+        json_open(lines, nullptr);
         json_put_string(lines, "key", old->key);
         json_put_string(lines, "action", "refuse");
         json_put_read_values(lines, "old", old);
@@ -178,7 +178,7 @@ static void *watch_signals(void *context)
     int number = await_ending(undoing);
 
     if (number == 0)
-        return NULL;
+        return nullptr;
     pthread_mutex_lock(&undoing->mutex);
     give_up_rest(undoing);
     print_lines(undoing);
@@ -188,7 +188,7 @@ static void *watch_signals(void *context)
              undoing->written, undoing->count);
     /* Further signals stay blocked until here, because timeout(1) sends its own twice. */
     raise(number);
-    pthread_sigmask(SIG_SETMASK, &undoing->mask, NULL);
+    pthread_sigmask(SIG_SETMASK, &undoing->mask, nullptr);
     abort(); /* The signal was neither blocked nor ignored. */
 }
 
@@ -198,18 +198,18 @@ static bool begin_watch(struct undoing *undoing)
     static const int endings[] = {SIGINT, SIGTERM};
     struct sigaction action;
 
-    pthread_sigmask(SIG_SETMASK, NULL, &undoing->mask);
+    pthread_sigmask(SIG_SETMASK, nullptr, &undoing->mask);
     sigemptyset(&undoing->signals);
     sigaddset(&undoing->signals, SIGHUP);
     for (size_t i = 0; i < sizeof(endings) / sizeof(endings[0]); i++)
-        if (sigaction(endings[i], NULL, &action) == 0 &&
+        if (sigaction(endings[i], nullptr, &action) == 0 &&
             action.sa_handler == signals_usual_handler(endings[i]) &&
             !sigismember(&undoing->mask, endings[i]))
             sigaddset(&undoing->signals, endings[i]);
-    pthread_sigmask(SIG_BLOCK, &undoing->signals, NULL);
-    if (pthread_create(&undoing->watcher, NULL, watch_signals, undoing) == 0)
+    pthread_sigmask(SIG_BLOCK, &undoing->signals, nullptr);
+    if (pthread_create(&undoing->watcher, nullptr, watch_signals, undoing) == 0)
         return true;
-    pthread_sigmask(SIG_SETMASK, &undoing->mask, NULL);
+    pthread_sigmask(SIG_SETMASK, &undoing->mask, nullptr);
     complain("undo: cannot start a thread, so nothing was written; check the limits of this "
              "process");
     return false;
@@ -221,10 +221,10 @@ static void end_watch(struct undoing *undoing)
     undoing->is_over = true;
     pthread_kill(undoing->watcher, SIGHUP);
     pthread_mutex_unlock(&undoing->mutex);
-    pthread_join(undoing->watcher, NULL);
+    pthread_join(undoing->watcher, nullptr);
     /* The thread took one SIGHUP. If the terminal sent one too, the other is still pending. */
     sigaddset(&undoing->mask, SIGHUP);
-    pthread_sigmask(SIG_SETMASK, &undoing->mask, NULL);
+    pthread_sigmask(SIG_SETMASK, &undoing->mask, nullptr);
 }
 
 static enum exit_code take_result(void *taker, const struct batcher_result *result)
@@ -260,7 +260,7 @@ static enum exit_code send_writes(struct undoing *undoing, struct batcher *batch
         pthread_mutex_lock(&undoing->mutex);
         is_done = undoing->plan[i].is_done;
         pthread_mutex_unlock(&undoing->mutex);
-        row.context = condition == GOSSIP_IF_UNCHANGED ? old->context : NULL;
+        row.context = condition == GOSSIP_IF_UNCHANGED ? old->context : nullptr;
         row.condition = condition;
         if (!is_done)
             code = old->count > 1 ? batcher_add_conflict(batcher, old, old->context, condition, i)
@@ -273,7 +273,7 @@ static enum exit_code send_writes(struct undoing *undoing, struct batcher *batch
  * written, the answer is of no use: those events can make the node prune the range at any time. */
 static bool can_plan_again(const struct undoing *undoing, const char *directory)
 {
-    struct text answer = {0};
+    struct text answer = {};
     char ignored[64];
     enum exit_code code;
 
@@ -284,7 +284,7 @@ static bool can_plan_again(const struct undoing *undoing, const char *directory)
                       .arguments = {{"range", undoing->range}, {"key", undoing->plan[0].old.key}},
                       .answer = &answer},
         directory);
-    complain_into(NULL, 0);
+    complain_into(nullptr, 0);
     text_clear(&answer);
     return code == EXIT_OK;
 }
@@ -298,7 +298,7 @@ static enum exit_code write_plan(struct undoing *undoing, const char *directory)
                                            .unsure = "more keys may be written"},
                               .take = take_result,
                               .taker = undoing};
-    struct text key = {0};
+    struct text key = {};
     enum exit_code code;
     bool gives_up;
 
@@ -331,7 +331,7 @@ static void add_summary(struct undoing *undoing)
     struct text *lines = &undoing->lines;
 
     if (undoing->json) {
-        json_open(lines, NULL);
+        json_open(lines, nullptr);
         json_put_number(lines, "keys", keys);
         json_put_number(lines, "planned", undoing->planned);
         json_put_number(lines, "written", undoing->written);
@@ -410,7 +410,7 @@ static const struct command_option options[] = {
     ASK_COMPLETE_OPTION(struct undoing),
     ASK_PARTIAL_OPTION(struct undoing),
     KEYED_TIMEOUT_OPTION(struct undoing),
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 const struct command command_undo = {

@@ -46,7 +46,7 @@ static void report_line(struct report *report, struct text *line)
 static void report_fault(void *context, const char *fault)
 {
     struct report *report = context;
-    struct text line = {0};
+    struct text line = {};
 
     report->faults++;
     if (report->json) {
@@ -62,7 +62,7 @@ static void report_fault(void *context, const char *fault)
 /* Reports something worth knowing that is not a fault of this node. */
 static void report_note(struct report *report, const char *note)
 {
-    struct text line = {0};
+    struct text line = {};
 
     if (report->is_quiet)
         return;
@@ -82,7 +82,7 @@ static void check_mode(struct report *report, int at, const char *name)
 {
     const char *directory = report->directory->path;
     bool is_directory = strcmp(name, ".") == 0;
-    struct text fault = {0};
+    struct text fault = {};
     struct stat status;
 
     if (fstatat(at, name, &status, AT_SYMLINK_NOFOLLOW) < 0)
@@ -107,7 +107,7 @@ static void check_mode(struct report *report, int at, const char *name)
 static void check_owner(struct report *report, int at, const char *name)
 {
     const char *directory = report->directory->path;
-    struct text note = {0};
+    struct text note = {};
     struct stat key;
     struct stat status;
 
@@ -130,7 +130,7 @@ static void check_owner(struct report *report, int at, const char *name)
 static enum exit_code check_files(struct report *report)
 {
     int descriptor = openat(report->directory->descriptor, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    DIR *entries = descriptor < 0 ? NULL : fdopendir(descriptor);
+    DIR *entries = descriptor < 0 ? nullptr : fdopendir(descriptor);
     const struct dirent *entry;
 
     if (!entries) {
@@ -140,7 +140,7 @@ static enum exit_code check_files(struct report *report)
                                   "check who may read it");
     }
     check_mode(report, descriptor, ".");
-    while ((entry = readdir(entries)) != NULL) {
+    while ((entry = readdir(entries)) != nullptr) {
         const char *name = entry->d_name;
 
         if (strcmp(name, DIRECTORY_KEY) == 0 || strcmp(name, DIRECTORY_CLUSTER) == 0 ||
@@ -173,7 +173,7 @@ static void report_advice(struct report *report, struct text *note, const char *
 
 static void note_copy(struct report *report, const char *sign)
 {
-    struct text note = {0};
+    struct text note = {};
 
     text_add(&note, sign);
     report_advice(report, &note, "recover --new-key --name NAME --cluster KEYFILE",
@@ -183,7 +183,7 @@ static void note_copy(struct report *report, const char *sign)
 static void note_fork(struct report *report, const struct names *names, struct gossip *gossip,
                       const struct gossip_proof *proof)
 {
-    struct text note = {0};
+    struct text note = {};
 
     subject_add_author(&(struct subject){.gossip = gossip, .names = names}, proof->author, &note);
     text_print(&note,
@@ -313,7 +313,7 @@ static int check_contents(struct report *report, const struct files *files, uint
 static enum exit_code summarise(struct report *report, uint64_t events, uint64_t forks)
 {
     const char *path = report->backup ? report->backup : report->directory->path;
-    struct text line = {0};
+    struct text line = {};
 
     if (report->is_quiet && report->faults == 0)
         return report->code;
@@ -395,7 +395,7 @@ static enum exit_code run_verify(struct command_line *line)
     struct files files;
     enum exit_code code;
 
-    if (!command_line_read(line, NULL) || !command_line_check_arguments(line, 0, 1) ||
+    if (!command_line_read(line, nullptr) || !command_line_check_arguments(line, 0, 1) ||
         (line->count == 0 && !command_line_check_directory(line)))
         return line->code;
     report.json = line->json;
@@ -411,7 +411,7 @@ static enum exit_code run_verify(struct command_line *line)
      * would count as one more fault. */
     code = check_files(&report);
     if (code == EXIT_OK)
-        code = files_open(&directory, NULL, &files);
+        code = files_open(&directory, nullptr, &files);
     if (code == EXIT_OK) {
         code = verify(&report, &files);
         files_close(&files);

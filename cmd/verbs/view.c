@@ -32,7 +32,7 @@ static bool print_lines(void *taker, char *lines, char *end)
 {
     struct viewing *viewing = taker;
     bool has_changes = false;
-    char *cursor = NULL;
+    char *cursor = nullptr;
 
     for (char *line = lines; line < end; line = strchr(line, '\n') + 1) {
         cursor = view_line_cursor(line);
@@ -59,7 +59,7 @@ static enum exit_code print_view(struct viewing *viewing, struct view_follower *
 {
     for (;;) {
         struct ask question = follower->question;
-        struct text after = {0}; /* print_lines() replaces the cursor during the request. */
+        struct text after = {}; /* print_lines() replaces the cursor during the request. */
         enum exit_code code;
 
         if (viewing->cursor.size > 0)
@@ -133,7 +133,7 @@ static enum exit_code run(struct command_line *line)
 {
     struct viewing viewing = {
         .question = {.method = "GET", .path = "/v1/view", .retry_ms = ASK_RETRY_MS}};
-    struct view_follower follower = {0};
+    struct view_follower follower = {};
     struct ask *question = &follower.question;
 
     if (!read_options(line, &viewing))
@@ -191,7 +191,7 @@ static const struct command_option options[] = {
      .text = "exit with 1 if COMMAND has failed N times in a row (never)"},
     ASK_BACKUP_OPTION(struct viewing),
     KEYED_TIMEOUT_OPTION(struct viewing),
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 const struct command command_view = {

@@ -22,15 +22,13 @@
 #include "gossip/transport.h"
 #include "store/base/lock.h"
 
-enum {
-    DEFAULT_MS = 60000,
-    LAST_MS = 24 * 3600 * 1000,
-    /* More time for the answer that the time is over: the node's disk may stall. */
-    GRACE_MS = 30000,
-    LAUNCH_MS = 5000, /* A node that was just launched has locked its store by then. */
-    LEAST_MS = 1000,  /* A name server and a host get so long, even if the time is over. */
-    LOOK_MS = 20,     /* The time between two looks whether a node is up. */
-};
+constexpr int DEFAULT_MS = 60000;
+constexpr int LAST_MS = 24 * 3600 * 1000;
+/* More time for the answer that the time is over: the node's disk may stall. */
+constexpr int GRACE_MS = 30000;
+constexpr int LAUNCH_MS = 5000; /* A node that was just launched has locked its store by then. */
+constexpr int LEAST_MS = 1000; /* A name server and a host get so long, even if the time is over. */
+constexpr int LOOK_MS = 20;    /* The time between two looks whether a node is up. */
 
 /* Asks whether the node answers, and returns as client_head(). A node that is ending may still
  * accept a connection. */
@@ -39,8 +37,8 @@ static int ask_for_life(struct client *client, int patience_ms)
     struct http_head head;
 
     client->patience_ms = patience_ms;
-    return client_send(client, "GET", "/v1/start", true, NULL, 0) ? client_head(client, &head)
-                                                                  : HTTP_ERR_AWAY;
+    return client_send(client, "GET", "/v1/start", true, nullptr, 0) ? client_head(client, &head)
+                                                                     : HTTP_ERR_AWAY;
 }
 
 /* Looks once. EXIT_OK: a node is up. EXIT_NO_NODE, without an error message: not yet. */
@@ -81,12 +79,12 @@ static enum exit_code look(const char *path, bool must_answer, uint64_t end_ms)
 static enum exit_code wait_up(const char *path, uint32_t timeout_ms, bool json)
 {
     uint64_t end_ms = now_ms() + timeout_ms;
-    struct text line = {0};
+    struct text line = {};
     struct stat status;
     enum exit_code code;
 
     while ((code = look(path, true, end_ms)) == EXIT_NO_NODE && now_ms() < end_ms)
-        nanosleep(&(struct timespec){.tv_nsec = LOOK_MS * 1000000L}, NULL);
+        nanosleep(&(struct timespec){.tv_nsec = LOOK_MS * 1000000L}, nullptr);
     if (code == EXIT_NO_NODE) {
         if (remote_is_url(path))
             remote_complain_of_absence(path);
@@ -126,7 +124,7 @@ static enum exit_code await_start(const char *path, uint32_t *timeout_ms)
            (remote_is_url(path) || access(path, F_OK) == 0) &&
            (code = look(path, false, begun_ms + *timeout_ms)) == EXIT_NO_NODE &&
            (spent_ms < LAUNCH_MS || lock_find_holder(lock, &pid))) {
-        nanosleep(&(struct timespec){.tv_nsec = LOOK_MS * 1000000L}, NULL);
+        nanosleep(&(struct timespec){.tv_nsec = LOOK_MS * 1000000L}, nullptr);
         spent_ms = now_ms() - begun_ms;
     }
     if (remote_is_url(path))
@@ -178,7 +176,7 @@ static enum exit_code wait_node(const struct command_line *line, const char *nam
                                 const char *value, const struct wait_options *options)
 {
     uint32_t timeout_ms = options->timeout_ms;
-    bool is_long = value != NULL && strlen(value) > CLIENT_ARGUMENT_MAX;
+    bool is_long = value != nullptr && strlen(value) > CLIENT_ARGUMENT_MAX;
     enum exit_code code = await_start(line->directory, &timeout_ms);
     struct ask question = {.method = "GET",
                            .path = "/v1/wait",
@@ -220,7 +218,7 @@ static enum exit_code wait_received(const struct command_line *line, struct wait
 static enum exit_code run(struct command_line *line)
 {
     struct wait_options options = {.timeout_ms = DEFAULT_MS};
-    struct text token = {0};
+    struct text token = {};
     const char *what;
     enum exit_code code;
 
@@ -273,7 +271,7 @@ static const struct command_option wait_options[] = {
     {.name = "all",
      OPTION_FLAG(struct wait_options, is_all),
      .text = "for in-step: leave out no member"},
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 const struct command command_wait = {

@@ -12,8 +12,8 @@ static void split_command(char **words, struct program *program)
 {
     while (*words && strcmp(*words, "--") != 0)
         words++;
-    program->words = *words ? words + 1 : NULL;
-    *words = NULL;
+    program->words = *words ? words + 1 : nullptr;
+    *words = nullptr;
 }
 
 static bool check_command(struct command_line *line, struct watch *watch)
@@ -102,7 +102,7 @@ static const struct command_option watch_options[] = {
      OPTION_COUNT(struct watch, program.tries),
      .value = "N",
      .text = "exit with 1 if COMMAND has failed N times for one event (never)"},
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 const struct command command_watch = {

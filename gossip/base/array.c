@@ -4,7 +4,7 @@
 #include <stdint.h>
 #include <stdlib.h>
 
-enum { CAPACITY_MIN = 16 };
+constexpr int CAPACITY_MIN = 16;
 
 void *array_reserve(void *items, size_t *capacity, size_t count, size_t size)
 {
@@ -12,14 +12,14 @@ void *array_reserve(void *items, size_t *capacity, size_t count, size_t size)
     size_t bytes;
     void *moved;
 
-    if (count <= *capacity && items != NULL)
+    if (count <= *capacity && items != nullptr)
         return items;
     while (wider < count && wider <= SIZE_MAX / 2)
         wider *= 2; /* Doubling keeps the total cost of all moves linear. */
     if (wider < count || ckd_mul(&bytes, wider, size))
-        return NULL;
+        return nullptr;
     moved = realloc(items, bytes);
-    if (moved != NULL)
+    if (moved != nullptr)
         *capacity = wider;
     return moved;
 }

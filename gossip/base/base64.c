@@ -23,7 +23,7 @@ bool base64_read(const char *text, size_t length, enum base64_form form, uint8_t
 {
     const char *end;
 
-    return sodium_base642bin(ret_bytes, capacity, text, length, NULL, ret_size, &end,
+    return sodium_base642bin(ret_bytes, capacity, text, length, nullptr, ret_size, &end,
                              variant(form)) == 0 &&
            end == text + length;
 }

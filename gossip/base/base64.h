@@ -5,7 +5,6 @@
 #ifndef GOSSIP_BASE64_H
 #define GOSSIP_BASE64_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

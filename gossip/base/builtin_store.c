@@ -18,7 +18,7 @@ enum store_files builtin_store_files(struct gossip_store *store, bool looks)
 {
     struct builtin_store *builtin = (struct builtin_store *)store;
 
-    if (store->ops->explain != builtin_store_explain || builtin->files == NULL)
+    if (store->ops->explain != builtin_store_explain || builtin->files == nullptr)
         return STORE_FILES_KEPT;
     return builtin->files(store, looks);
 }
@@ -27,13 +27,13 @@ bool builtin_store_is_removed(struct gossip_store *store)
 {
     struct builtin_store *builtin = (struct builtin_store *)store;
 
-    return store->ops->explain == builtin_store_explain && builtin->is_removed != NULL &&
+    return store->ops->explain == builtin_store_explain && builtin->is_removed != nullptr &&
            builtin->is_removed(store);
 }
 
 struct gossip_table *gossip_store_table(struct gossip_store *store)
 {
     if (store->ops->explain != builtin_store_explain)
-        return NULL;
+        return nullptr;
     return ((struct builtin_store *)store)->table;
 }

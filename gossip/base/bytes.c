@@ -34,7 +34,7 @@ const uint8_t *read_bytes(struct reader *reader, size_t size)
 
     if (reader->failed || size > reader->size - reader->offset) {
         reader->failed = true;
-        return NULL;
+        return nullptr;
     }
     start = reader->data + reader->offset;
     reader->offset += size;
@@ -45,7 +45,7 @@ uint64_t read_fixed(struct reader *reader, size_t size)
 {
     const uint8_t *start = read_bytes(reader, size);
 
-    return start == NULL ? 0 : get_fixed(start, size);
+    return start == nullptr ? 0 : get_fixed(start, size);
 }
 
 uint64_t read_varint(struct reader *reader)
@@ -57,7 +57,7 @@ uint64_t read_varint(struct reader *reader)
     for (unsigned shift = 0; shift < 64; shift += 7) {
         const uint8_t *byte = read_bytes(reader, 1);
 
-        if (byte == NULL)
+        if (byte == nullptr)
             return 0;
         if (shift == 63 && *byte > 1)
             break; /* The tenth byte may hold one bit only. */
@@ -119,7 +119,7 @@ void writer_reserve(struct writer *writer, size_t more)
 {
     uint8_t *data = array_reserve(writer->data, &writer->capacity, writer->size + more + 1, 1);
 
-    if (data == NULL)
+    if (data == nullptr)
         writer->failed = true;
     else
         writer->data = data;

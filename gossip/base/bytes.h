@@ -6,7 +6,6 @@
 #ifndef GOSSIP_BYTES_H
 #define GOSSIP_BYTES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
@@ -25,7 +24,7 @@ struct writer {
     bool failed;
 };
 
-enum { VARINT_MAX_SIZE = 10 };
+constexpr int VARINT_MAX_SIZE = 10;
 
 /* These return 0 or NULL when the reader has failed. */
 uint64_t read_fixed(struct reader *reader, size_t size); /* size is 1 to 8. */

@@ -7,14 +7,14 @@
 
 #include "gossip/base/bytes.h"
 
-_Static_assert((int)GOSSIP_KEY_SIZE == crypto_sign_PUBLICKEYBYTES, "key");
-_Static_assert((int)GOSSIP_SEED_SIZE == crypto_sign_SEEDBYTES, "seed");
-_Static_assert((int)GOSSIP_SECRET_SIZE == crypto_sign_SECRETKEYBYTES, "secret");
-_Static_assert((int)GOSSIP_SIGNATURE_SIZE == crypto_sign_BYTES, "signature");
-_Static_assert((int)GOSSIP_BOX_NONCE_SIZE == crypto_aead_xchacha20poly1305_ietf_NPUBBYTES, "nonce");
-_Static_assert((int)GOSSIP_BOX_TAG_SIZE == crypto_aead_xchacha20poly1305_ietf_ABYTES, "tag");
+static_assert(GOSSIP_KEY_SIZE == crypto_sign_PUBLICKEYBYTES, "key");
+static_assert(GOSSIP_SEED_SIZE == crypto_sign_SEEDBYTES, "seed");
+static_assert(GOSSIP_SECRET_SIZE == crypto_sign_SECRETKEYBYTES, "secret");
+static_assert(GOSSIP_SIGNATURE_SIZE == crypto_sign_BYTES, "signature");
+static_assert(GOSSIP_BOX_NONCE_SIZE == crypto_aead_xchacha20poly1305_ietf_NPUBBYTES, "nonce");
+static_assert(GOSSIP_BOX_TAG_SIZE == crypto_aead_xchacha20poly1305_ietf_ABYTES, "tag");
 
-_Static_assert((int)GOSSIP_SHORT_KEY_SIZE == crypto_shorthash_KEYBYTES, "short key");
+static_assert(GOSSIP_SHORT_KEY_SIZE == crypto_shorthash_KEYBYTES, "short key");
 
 /* sodium_init() fails only if the system has no random source or no lock. In most of these cases
  * libsodium itself aborts. No keys can be made without it. */
@@ -42,7 +42,7 @@ static void hash_any(uint8_t *ret_hash, size_t hash_size, const uint8_t *key, si
 static void sodium_hash(uint8_t ret_hash[GOSSIP_HASH_SIZE], const struct gossip_piece *pieces,
                         size_t count)
 {
-    hash_any(ret_hash, GOSSIP_HASH_SIZE, NULL, 0, pieces, count);
+    hash_any(ret_hash, GOSSIP_HASH_SIZE, nullptr, 0, pieces, count);
 }
 
 static void sodium_keyed_hash(uint8_t ret_hash[16], const uint8_t *key, size_t key_size,
@@ -67,7 +67,7 @@ static bool sodium_key_valid(const uint8_t key[GOSSIP_KEY_SIZE])
 static void sodium_sign(uint8_t ret_signature[GOSSIP_SIGNATURE_SIZE], const void *data, size_t size,
                         const uint8_t secret[GOSSIP_SECRET_SIZE])
 {
-    crypto_sign_detached(ret_signature, NULL, data, size, secret);
+    crypto_sign_detached(ret_signature, nullptr, data, size, secret);
 }
 
 /*
@@ -158,8 +158,8 @@ static void sodium_box_seal(uint8_t *ret_cipher, const uint8_t *plain, size_t si
                             const uint8_t *header, size_t header_size,
                             const uint8_t nonce[GOSSIP_BOX_NONCE_SIZE], const uint8_t key[32])
 {
-    crypto_aead_xchacha20poly1305_ietf_encrypt(ret_cipher, NULL, plain, size, header, header_size,
-                                               NULL, nonce, key);
+    crypto_aead_xchacha20poly1305_ietf_encrypt(ret_cipher, nullptr, plain, size, header,
+                                               header_size, nullptr, nonce, key);
 }
 
 static bool sodium_box_open(uint8_t *ret_plain, const uint8_t *cipher, size_t size,
@@ -168,16 +168,16 @@ static bool sodium_box_open(uint8_t *ret_plain, const uint8_t *cipher, size_t si
 {
     /* If the tag does not fit, libsodium would fill the output with zeros. So first check only the
      * tag, without an output. A forged box costs no more that way. */
-    if (crypto_aead_xchacha20poly1305_ietf_decrypt(NULL, NULL, NULL, cipher, size, header,
+    if (crypto_aead_xchacha20poly1305_ietf_decrypt(nullptr, nullptr, nullptr, cipher, size, header,
                                                    header_size, nonce, key) != 0)
         return false;
-    return crypto_aead_xchacha20poly1305_ietf_decrypt(ret_plain, NULL, NULL, cipher, size, header,
-                                                      header_size, nonce, key) == 0;
+    return crypto_aead_xchacha20poly1305_ietf_decrypt(ret_plain, nullptr, nullptr, cipher, size,
+                                                      header, header_size, nonce, key) == 0;
 }
 
 static void sodium_stream(uint8_t *ret_bytes, size_t size, const uint8_t key[32], uint64_t number)
 {
-    uint8_t nonce[crypto_stream_chacha20_ietf_NONCEBYTES] = {0};
+    uint8_t nonce[crypto_stream_chacha20_ietf_NONCEBYTES] = {};
 
     put_fixed(nonce + sizeof(nonce) - sizeof(number), number, sizeof(number));
     crypto_stream_chacha20_ietf(ret_bytes, size, nonce, key);
@@ -206,7 +206,7 @@ const struct gossip_crypto *gossip_crypto_sodium(void)
     static const struct gossip_crypto *_Atomic chosen;
     const struct gossip_crypto *crypto = atomic_load(&chosen);
 
-    if (crypto == NULL) {
+    if (crypto == nullptr) {
         start_sodium();
         crypto = library_is_exact() ? &exact_library : &lenient_library;
         atomic_store(&chosen, crypto);

@@ -8,7 +8,6 @@
 
 #include "gossip/limits.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -67,7 +66,7 @@ struct gossip_crypto {
 /* The real functions. Starts libsodium at the first call; never NULL. */
 const struct gossip_crypto *gossip_crypto_sodium(void);
 
-enum { GOSSIP_SHORT_KEY_SIZE = 16 };
+constexpr int GOSSIP_SHORT_KEY_SIZE = 16;
 
 /* SipHash-2-4. For a few bytes it costs a third of BLAKE2b. Use it only where nobody gains by a
  * forgery. */
@@ -76,7 +75,7 @@ uint64_t gossip_short_hash(const uint8_t key[GOSSIP_SHORT_KEY_SIZE], const void 
 /* The same without a key, for a table in which collisions cost only time. */
 static inline uint64_t gossip_table_hash(const void *data, size_t size)
 {
-    return gossip_short_hash((const uint8_t[GOSSIP_SHORT_KEY_SIZE]){0}, data, size);
+    return gossip_short_hash((const uint8_t[GOSSIP_SHORT_KEY_SIZE]){}, data, size);
 }
 
 /* Memory for secrets: locked if the system allows it, and wiped when freed. NULL without memory;

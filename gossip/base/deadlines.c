@@ -6,7 +6,7 @@
 
 #include "gossip/gossip.h"
 
-enum { CAPACITY_MIN = 16 };
+constexpr int CAPACITY_MIN = 16;
 
 void deadlines_clear(struct deadlines *deadlines)
 {
@@ -32,7 +32,7 @@ int deadlines_reserve(struct deadlines *deadlines, size_t count)
     if (capacity == deadlines->capacity)
         return GOSSIP_OK;
     least = malloc(2 * capacity * sizeof(*least));
-    if (least == NULL)
+    if (least == nullptr)
         return GOSSIP_ERR_NOMEM;
     for (size_t i = 0; i < capacity; i++)
         least[capacity + i] =

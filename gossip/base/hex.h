@@ -4,7 +4,6 @@
 #ifndef GOSSIP_HEX_H
 #define GOSSIP_HEX_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

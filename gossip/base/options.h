@@ -5,7 +5,6 @@
 #ifndef GOSSIP_OPTIONS_H
 #define GOSSIP_OPTIONS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Copies given to ret_options, which has known bytes. Fields that an earlier version did not have

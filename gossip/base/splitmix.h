@@ -8,7 +8,6 @@
 #ifndef GOSSIP_SPLITMIX_H
 #define GOSSIP_SPLITMIX_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct splitmix {
@@ -36,7 +35,7 @@ static inline uint64_t splitmix_between(struct splitmix *lots, uint64_t low, uin
     return low + splitmix_below(lots, high - low + 1);
 }
 
-enum { SPLITMIX_CERTAIN = 1000000 };
+constexpr int SPLITMIX_CERTAIN = 1000000;
 
 /* Whether something with this chance, in millionths, happens. If it is certain or impossible,
  * nothing is drawn. So the rest of a run stays the same when a fault is switched off. */

@@ -31,7 +31,7 @@ const char *typed_compressor(const void *start, size_t size)
         if (size >= strlen(marks[i][0]) && memcmp(start, marks[i][0], strlen(marks[i][0])) == 0)
             return marks[i][1];
     }
-    return NULL;
+    return nullptr;
 }
 
 void typed_begin(struct typed *typed, const char *text, size_t size)
@@ -40,7 +40,7 @@ void typed_begin(struct typed *typed, const char *text, size_t size)
     if (size > 0) {
         typed->at += typed_mark_size(text, size);
         typed->end += size;
-        typed->line_end = memchr(text, '\n', size) == NULL ? '\r' : '\n';
+        typed->line_end = memchr(text, '\n', size) == nullptr ? '\r' : '\n';
     }
 }
 
@@ -55,7 +55,7 @@ bool typed_next(struct typed *typed, const char **ret_line, size_t *ret_size)
         const char *start = typed->at;
         const char *stop = memchr(start, typed->line_end, (size_t)(typed->end - start));
 
-        if (stop == NULL)
+        if (stop == nullptr)
             stop = typed->end;
         typed->at = stop < typed->end ? stop + 1 : stop;
         typed->line++;

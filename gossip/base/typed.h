@@ -5,7 +5,6 @@
 #ifndef GOSSIP_TYPED_H
 #define GOSSIP_TYPED_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct typed {

@@ -4,7 +4,6 @@
 #ifndef GOSSIP_UTF8_H
 #define GOSSIP_UTF8_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

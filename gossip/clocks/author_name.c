@@ -6,14 +6,12 @@
 #include "gossip/gossip.h"
 #include "gossip/base/hex.h"
 
-enum {
-    EPOCH_DIGITS = 2 * GOSSIP_EPOCH_SIZE,
-    ID_DIGITS = 2 * GOSSIP_ID_SIZE,
-};
+constexpr int EPOCH_DIGITS = 2 * GOSSIP_EPOCH_SIZE;
+constexpr int ID_DIGITS = 2 * GOSSIP_ID_SIZE;
 
 static bool has_name(const struct author_title *title)
 {
-    return title->name != NULL && title->name[0] != '\0';
+    return title->name != nullptr && title->name[0] != '\0';
 }
 
 void name_sharers_add(struct name_sharers *sharers, const uint8_t key[GOSSIP_KEY_SIZE],
@@ -23,7 +21,7 @@ void name_sharers_add(struct name_sharers *sharers, const uint8_t key[GOSSIP_KEY
     sharers->firsts += is_first;
     if (has_ended)
         return;
-    if (sharers->key == NULL)
+    if (sharers->key == nullptr)
         sharers->key = key;
     else if (memcmp(sharers->key, key, GOSSIP_KEY_SIZE) != 0)
         sharers->has_keys = true;
@@ -65,7 +63,7 @@ bool author_name_fits(const struct author_title *title, const char *name, size_t
         return equals(name + 1, size - 1, digits + EPOCH_DIGITS);
     if (!has_name(title))
         return false;
-    if (mark == NULL)
+    if (mark == nullptr)
         return equals(name, size, title->name);
     size -= (size_t)(mark + 1 - name);
     return equals(name, (size_t)(mark - name), title->name) &&

@@ -12,7 +12,6 @@
 
 #include "gossip/limits.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,8 +4,8 @@
 
 /* Our clock ends here, in the year 6429. Stamps of others may go up to 2^64 - 1, but no store keeps
  * a number of ours above 2^63 - 1. */
-#define LAST_STAMP ((UINT64_C(1) << 63) - 1)
-#define LAST_MS    (LAST_STAMP >> 16)
+constexpr uint64_t LAST_STAMP = (UINT64_C(1) << 63) - 1;
+constexpr uint64_t LAST_MS = LAST_STAMP >> 16;
 
 static uint64_t greater(uint64_t a, uint64_t b)
 {

@@ -5,7 +5,6 @@
 #ifndef GOSSIP_HLC_H
 #define GOSSIP_HLC_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 static inline uint64_t hlc_make(uint64_t wall_ms, uint16_t counter)

@@ -14,7 +14,7 @@
 static inline bool uncovered_next(const struct gossip_vclock *clock,
                                   const struct gossip_vclock *other, size_t *rest, size_t *index)
 {
-    enum { BLOCK = 64 };
+    constexpr int BLOCK = 64;
 
     for (size_t i = *rest, j = *index; j > 0;) {
         if (j % BLOCK == 0 && i >= BLOCK &&

@@ -8,7 +8,7 @@
 #include "gossip/gossip.h"
 #include "gossip/limits.h"
 
-enum { FIRST_CAPACITY = 8 };
+constexpr int FIRST_CAPACITY = 8;
 
 const char *gossip_relation_name(enum gossip_relation relation)
 {
@@ -31,7 +31,7 @@ const char *gossip_relation_name(enum gossip_relation relation)
 
 void gossip_vclock_clear(struct gossip_vclock *clock)
 {
-    if (clock == NULL)
+    if (clock == nullptr)
         return;
     free(clock->authors);
     free(clock->counters);
@@ -56,12 +56,12 @@ int gossip_vclock_reserve(struct gossip_vclock *clock, size_t count)
         capacity = count;
 
     authors = realloc(clock->authors, capacity * sizeof(*authors));
-    if (authors == NULL)
+    if (authors == nullptr)
         return GOSSIP_ERR_NOMEM;
     /* If the next realloc fails, this array is larger than capacity says. That does no harm. */
     clock->authors = authors;
     counters = realloc(clock->counters, capacity * sizeof(*counters));
-    if (counters == NULL)
+    if (counters == nullptr)
         return GOSSIP_ERR_NOMEM;
     clock->counters = counters;
     clock->capacity = capacity;
@@ -184,7 +184,7 @@ int gossip_vclock_increment(struct gossip_vclock *clock, uint32_t author, uint64
     } else {
         clock->counters[index]++;
     }
-    if (ret_counter != NULL)
+    if (ret_counter != nullptr)
         *ret_counter = clock->counters[index];
     return GOSSIP_OK;
 }

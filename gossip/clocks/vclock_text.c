@@ -11,11 +11,9 @@
 #include "gossip/base/array.h"
 #include "gossip/base/utf8.h"
 
-enum {
-    NAME_LENGTH_MAX = GOSSIP_VCLOCK_NAME_MAX - 1, /* Without its NUL. */
-    COUNTER_DIGITS_MAX = 19,                      /* 2^62 is 4611686018427387904. */
-    ESCAPE_MAX = 6,                               /* \u001f */
-};
+constexpr int NAME_LENGTH_MAX = GOSSIP_VCLOCK_NAME_MAX - 1; /* Without its NUL. */
+constexpr int COUNTER_DIGITS_MAX = 19;                      /* 2^62 is 4611686018427387904. */
+constexpr int ESCAPE_MAX = 6;                               /* \u001f */
 
 static bool is_control(uint8_t byte)
 {
@@ -30,7 +28,7 @@ static bool is_digit(uint8_t byte)
 /* Whether a name may contain byte in the text form, which has no quotes. */
 static bool is_plain(uint8_t byte)
 {
-    return !is_control(byte) && strchr(" ,:{}", byte) == NULL;
+    return !is_control(byte) && strchr(" ,:{}", byte) == nullptr;
 }
 
 /* Writing. */
@@ -96,9 +94,9 @@ static size_t show_byte_json(uint8_t byte, char ret_shown[ESCAPE_MAX])
     static const char digits[] = "0123456789abcdef";
     static const char escaped[] = "\"\\\b\f\n\r\t";
     static const char letters[] = "\"\\bfnrt";
-    const char *found = byte == 0 ? NULL : strchr(escaped, byte);
+    const char *found = byte == 0 ? nullptr : strchr(escaped, byte);
 
-    if (found != NULL) {
+    if (found != nullptr) {
         ret_shown[0] = '\\';
         ret_shown[1] = letters[found - escaped];
         return 2;
@@ -157,8 +155,8 @@ static char *show(const struct named *entries, size_t count, const struct notati
     char *text = malloc(capacity);
     char *end = text;
 
-    if (text == NULL)
-        return NULL;
+    if (text == nullptr)
+        return nullptr;
     *end++ = '{';
     for (size_t i = 0; i < count; i++) {
         if (i > 0)
@@ -176,19 +174,19 @@ static char *show(const struct named *entries, size_t count, const struct notati
 static int write_clock(const struct gossip_vclock *clock, const struct notation *notation,
                        gossip_vclock_name *name, void *context, char **ret_text)
 {
-    struct named *entries = NULL;
+    struct named *entries = nullptr;
     char *text;
     int error = GOSSIP_OK;
 
     if (clock->count > 0) {
         entries = calloc(clock->count, sizeof(*entries));
-        if (entries == NULL)
+        if (entries == nullptr)
             return GOSSIP_ERR_NOMEM;
         error = name_all(clock, notation, name, context, entries);
     }
     if (error == GOSSIP_OK) {
         text = show(entries, clock->count, notation);
-        if (text == NULL)
+        if (text == nullptr)
             error = GOSSIP_ERR_NOMEM;
         else
             *ret_text = text;
@@ -244,7 +242,7 @@ static bool take(struct parser *parser, char wanted)
 
 static void skip(struct parser *parser, const char *spaces)
 {
-    while (peek(parser) > 0 && strchr(spaces, peek(parser)) != NULL)
+    while (peek(parser) > 0 && strchr(spaces, peek(parser)) != nullptr)
         parser->offset++;
 }
 
@@ -289,7 +287,7 @@ static int add_entry(struct parser *parser, const char *name, size_t length, siz
         struct entry *entries =
             array_reserve(parser->entries, &parser->capacity, parser->count + 1, sizeof(*entries));
 
-        if (entries == NULL)
+        if (entries == nullptr)
             return fail_at(parser, offset, GOSSIP_ERR_NOMEM);
         parser->entries = entries;
     }
@@ -449,8 +447,8 @@ static int parse_character(struct parser *parser, uint8_t ret_bytes[4], size_t *
         *ret_size = utf8_encode(code, ret_bytes);
         return GOSSIP_OK;
     }
-    letter = peek(parser) > 0 ? strchr(letters, peek(parser)) : NULL;
-    if (letter == NULL)
+    letter = peek(parser) > 0 ? strchr(letters, peek(parser)) : nullptr;
+    if (letter == nullptr)
         return GOSSIP_ERR_INVALID;
     parser->offset++;
     ret_bytes[0] = (uint8_t)meanings[letter - letters];
@@ -579,7 +577,7 @@ static int read_clock(struct gossip_vclock *clock, int (*parse)(struct parser *p
      * first. */
     if (repeated < parser->size && error != GOSSIP_ERR_NOMEM)
         error = fail_at(parser, repeated, GOSSIP_ERR_INVALID);
-    if (error < 0 && ret_where != NULL)
+    if (error < 0 && ret_where != nullptr)
         *ret_where = parser->offset;
     if (error == GOSSIP_OK)
         error = replace_clock(clock, parser);

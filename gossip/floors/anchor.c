@@ -10,10 +10,10 @@ void anchor_write(const struct gossip_node *node, const struct floor_marks *mark
                   const uint8_t *mentions, struct writer *blob)
 {
     const struct certificate *certificate = members_certificate(node, author->stored.key);
-    size_t size = certificate == NULL ? 0 : certificate->size;
-    struct writer own = {0};
+    size_t size = certificate == nullptr ? 0 : certificate->size;
+    struct writer own = {};
 
-    for (size_t i = 0; mentions == NULL && i < context->count; i++) {
+    for (size_t i = 0; mentions == nullptr && i < context->count; i++) {
         writer_reserve(&own, PAGE_MENTION_SIZE);
         write_bytes(&own, node->authors.ids[mentions_get(&node->authors, author, i)],
                     GOSSIP_ID_SIZE);
@@ -25,19 +25,19 @@ void anchor_write(const struct gossip_node *node, const struct floor_marks *mark
     write_varint(blob, marks->passed);
     write_varint(blob, marks->side);
     write_varint(blob, size);
-    if (certificate != NULL)
+    if (certificate != nullptr)
         write_bytes(blob, certificate->bytes, size);
     if (own.failed)
         blob->failed = true;
     else
-        page_add_author(blob,
-                        &(struct page_author){.key = author->stored.key,
-                                              .epoch = author->stored.epoch,
-                                              .last = *last,
-                                              .is_first_epoch = base->is_first_epoch,
-                                              .unsealed_size = base->chain.unsealed_size,
-                                              .mention_count = context->count,
-                                              .mentions = mentions == NULL ? own.data : mentions});
+        page_add_author(
+            blob, &(struct page_author){.key = author->stored.key,
+                                        .epoch = author->stored.epoch,
+                                        .last = *last,
+                                        .is_first_epoch = base->is_first_epoch,
+                                        .unsealed_size = base->chain.unsealed_size,
+                                        .mention_count = context->count,
+                                        .mentions = mentions == nullptr ? own.data : mentions});
     free(own.data);
 }
 

@@ -5,7 +5,8 @@
 
 #include "gossip/values/blobs.h"
 
-enum { SAMPLES_PER_KEEP = 32, HOUR_MS = 3600000 };
+constexpr int SAMPLES_PER_KEEP = 32;
+constexpr int HOUR_MS = 3600000;
 
 static const struct blob_key arrivals_key = {SPACE_ARRIVALS, (const uint8_t *)"arrivals", 8};
 
@@ -13,7 +14,7 @@ static const struct blob_key arrivals_key = {SPACE_ARRIVALS, (const uint8_t *)"a
  * long ago, so their stamps alone decide. */
 static int load(struct gossip_node *node, struct arrivals *arrivals, uint64_t started_at)
 {
-    struct writer blob = {0};
+    struct writer blob = {};
     int found = blob_get(node->floor.table, arrivals_key, &blob);
     struct reader reader = {blob.data, blob.size, 0, false};
 
@@ -34,7 +35,7 @@ static int load(struct gossip_node *node, struct arrivals *arrivals, uint64_t st
 {
     uint8_t bytes[ARRIVALS_MAX * 16];
     struct writer blob = {bytes, sizeof(bytes), 0, false};
-    struct table_changes changes = {0};
+    struct table_changes changes = {};
     int error;
 
     for (size_t i = 0; i < arrivals->count; i++) {

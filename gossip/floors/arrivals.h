@@ -8,7 +8,7 @@
 
 #include "gossip/state/state.h"
 
-enum { ARRIVALS_MAX = 40 };
+constexpr int ARRIVALS_MAX = 40;
 
 /* All zero: not loaded yet. */
 struct arrivals {

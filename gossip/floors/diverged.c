@@ -21,12 +21,12 @@ int diverged_compare(struct gossip_node *node, const struct author *author, uint
 
 bool diverged_is_own(const struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE])
 {
-    return identity_seed_of(node->identity, key) != NULL;
+    return identity_seed_of(node->identity, key) != nullptr;
 }
 
 bool diverged_may_yield(const struct gossip_node *node, const struct author *author, uint64_t seq)
 {
-    return diverged_is_own(node, author->stored.key) && node->standing.end == NULL &&
+    return diverged_is_own(node, author->stored.key) && node->standing.end == nullptr &&
            !node->has_left && seq > author->stored.floor && seq > author->in_run.confirmed &&
            !MUSEUM(KEEP_BRANCH);
 }
@@ -79,10 +79,10 @@ static int take_stamp(void *context, const struct gossip_record *record)
  * diverged. */
 static int note_later_values(struct gossip_node *node, struct author *author, uint64_t hlc)
 {
-    struct kept_event kept = {0};
+    struct kept_event kept = {};
     int found;
 
-    while ((found = kept_next(kept_of(node), NULL, &kept)) > 0) {
+    while ((found = kept_next(kept_of(node), nullptr, &kept)) > 0) {
         if (kept.excerpt.frame.hlc > hlc &&
             memcmp(kept.excerpt.author, author->stored.id, GOSSIP_ID_SIZE) == 0)
             diverge_at(node, author, kept.excerpt.seq);
@@ -181,9 +181,9 @@ int diverged_cut(struct gossip_node *node, const struct author *author, const st
         return GOSSIP_OK;
     record->cut = last->seq + 1;
     make_proof(node, author, last, &proof);
-    if (author->proof != NULL)
+    if (author->proof != nullptr)
         error =
-            batch_save_signed(&commit->records, GOSSIP_SIGNED_PROOF, author->proof->id, NULL, 0);
+            batch_save_signed(&commit->records, GOSSIP_SIGNED_PROOF, author->proof->id, nullptr, 0);
     return error < 0 ? error
                      : batch_save_signed(&commit->records, GOSSIP_SIGNED_PROOF, proof.id,
                                          proof.bytes, proof.size);

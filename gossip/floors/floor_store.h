@@ -85,7 +85,7 @@ bool floor_has_reserve(const struct gossip_node *node);
 void floor_need(const struct gossip_node *node, enum gossip_need need);
 
 /* The store's limit during the saves that may exceed space.soft_limit. */
-#define FLOOR_LIFTED_LIMIT (UINT64_MAX / 2)
+constexpr uint64_t FLOOR_LIFTED_LIMIT = UINT64_MAX / 2;
 
 /* After a commit that has only pruned is saved, updates the authors' floors in memory. */
 [[nodiscard]] int floor_commit_apply(struct gossip_node *node, const struct floor_commit *commit);

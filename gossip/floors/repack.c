@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-enum { SLICE_BYTES = 262144 };
+constexpr int SLICE_BYTES = 262144;
 
 struct repack {
     /* Kept values are still to be packed. They go before the bases, because after a restart only an
@@ -16,7 +16,7 @@ static bool has_plain_base(const struct gossip_node *node, const struct author *
 {
     const struct base *base = author->base;
 
-    return base != NULL && references_pack(node->contexts.references, base->chain.mentions) &&
+    return base != nullptr && references_pack(node->contexts.references, base->chain.mentions) &&
            !context_is_packed(base->context.data, base->context.size);
 }
 
@@ -37,11 +37,11 @@ static int pack_mentions(const struct gossip_node *node, const struct author *au
 
 int repack_start(struct gossip_node *node)
 {
-    struct words words = {0};
+    struct words words = {};
     bool has_values = false;
     int result = 0;
 
-    for (size_t i = 0; i < node->authors.count && node->floor.table != NULL; i++) {
+    for (size_t i = 0; i < node->authors.count && node->floor.table != nullptr; i++) {
         has_values = has_values || has_plain_base(node, node->authors.items[i]);
         if (result == 0)
             result = pack_mentions(node, node->authors.items[i], &words);
@@ -50,7 +50,7 @@ int repack_start(struct gossip_node *node)
     if (result < 0 || (result == 0 && !has_values))
         return result;
     node->floor.repack = calloc(1, sizeof(struct repack));
-    if (node->floor.repack == NULL)
+    if (node->floor.repack == nullptr)
         return GOSSIP_ERR_NOMEM;
     node->floor.repack->has_values = has_values;
     return GOSSIP_OK;
@@ -59,7 +59,7 @@ int repack_start(struct gossip_node *node)
 void repack_end(struct gossip_node *node)
 {
     free(node->floor.repack);
-    node->floor.repack = NULL;
+    node->floor.repack = nullptr;
 }
 
 static int add_values(struct gossip_node *node, struct repack *repack, struct floor_commit *commit)
@@ -68,7 +68,7 @@ static int add_values(struct gossip_node *node, struct repack *repack, struct fl
     int result = GOSSIP_OK;
 
     for (size_t size = 0; size < SLICE_BYTES && result >= 0 && repack->has_values;) {
-        result = kept_next(kept_of(node), NULL, &event);
+        result = kept_next(kept_of(node), nullptr, &event);
         repack->has_values = result != 0;
         size += event.bytes.size;
         if (result > 0)
@@ -93,7 +93,7 @@ static int add_values(struct gossip_node *node, struct repack *repack, struct fl
 static int repack_author(struct gossip_node *node, struct author *author,
                          struct floor_commit *commit)
 {
-    struct words words = {0};
+    struct words words = {};
     int error = pack_mentions(node, author, &words);
     bool has_words = error > 0;
 

@@ -4,7 +4,7 @@
 
 #include "gossip/base/least.h"
 
-enum { HEAD_SIZE = 1 + 8 + 8 };
+constexpr int HEAD_SIZE = 1 + 8 + 8;
 
 size_t ack_write(const struct ack *ack, uint8_t ret_message[ACK_SIZE_MAX])
 {

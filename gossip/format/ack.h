@@ -7,19 +7,17 @@
 #include "gossip/base/bytes.h"
 #include "gossip/limits.h"
 
-enum {
-    ACK_BITS_LEAST = 128,
-    ACK_BITS_MOST = GOSSIP_REPLAY_WINDOW,
-    ACK_SIZE_MAX = 1 + 8 + 8 + ACK_BITS_MOST / 8,
-    /* A node sends an ack at the end of a batch once this many bytes are unacknowledged. */
-    ACK_BYTES = 2000,
-    /* During a long answer it leaves this pause between them. At 16 Mbit/s they then need little
-     * more than an uplink of 128 kbit/s. */
-    ACK_PAUSE_MS = 12,
-    /* The time of a save is told in this unit, so a quick disk has 0. */
-    ACK_SAVE_UNIT_MS = 32,
-    ACK_SAVE_MOST_MS = 63 * ACK_SAVE_UNIT_MS,
-};
+constexpr int ACK_BITS_LEAST = 128;
+constexpr int ACK_BITS_MOST = GOSSIP_REPLAY_WINDOW;
+constexpr int ACK_SIZE_MAX = 1 + 8 + 8 + ACK_BITS_MOST / 8;
+/* A node sends an ack at the end of a batch once this many bytes are unacknowledged. */
+constexpr int ACK_BYTES = 2000;
+/* During a long answer it leaves this pause between them. At 16 Mbit/s they then need little
+ * more than an uplink of 128 kbit/s. */
+constexpr int ACK_PAUSE_MS = 12;
+/* The time of a save is told in this unit, so a quick disk has 0. */
+constexpr int ACK_SAVE_UNIT_MS = 32;
+constexpr int ACK_SAVE_MOST_MS = 63 * ACK_SAVE_UNIT_MS;
 
 struct ack {
     bool asks;         /* The sender wants an ack in return. */

@@ -29,10 +29,8 @@ static void hash_next(const struct gossip_crypto *crypto, uint8_t hash[GOSSIP_HA
 
 /* What an exporter signs, in the form of a record: a type, the checksum before the end, and the
  * signer's part of the end. */
-enum {
-    STATEMENT_HEAD = 1 + GOSSIP_HASH_SIZE,
-    SIGNED_END = ARCHIVE_SIGNER_SIZE + GOSSIP_SIGNATURE_SIZE
-};
+constexpr int STATEMENT_HEAD = 1 + GOSSIP_HASH_SIZE;
+constexpr int SIGNED_END = ARCHIVE_SIGNER_SIZE + GOSSIP_SIGNATURE_SIZE;
 
 /* ---- Writing. ---- */
 
@@ -60,7 +58,7 @@ static int begin_bytes(struct archive_writer *writer, size_t size, struct writer
     if (writer->capacity < size) {
         uint8_t *bytes = realloc(writer->bytes, size);
 
-        if (bytes == NULL)
+        if (bytes == nullptr)
             return GOSSIP_ERR_NOMEM;
         writer->bytes = bytes;
         writer->capacity = size;
@@ -146,10 +144,10 @@ int archive_write_record(struct archive_writer *writer, const uint8_t *record, s
 
 int archive_write_run(struct archive_writer *writer, const struct archive_run *run)
 {
-    enum archive_voucher voucher = run->seal != NULL           ? ARCHIVE_SEAL
-                                   : run->witness.data != NULL ? ARCHIVE_WITNESS
-                                   : run->link != NULL         ? ARCHIVE_LINK
-                                                               : ARCHIVE_CUT;
+    enum archive_voucher voucher = run->seal != nullptr           ? ARCHIVE_SEAL
+                                   : run->witness.data != nullptr ? ARCHIVE_WITNESS
+                                   : run->link != nullptr         ? ARCHIVE_LINK
+                                                                  : ARCHIVE_CUT;
     const size_t voucher_sizes[] = {
         [ARCHIVE_SEAL] = GOSSIP_SIGNATURE_SIZE,
         [ARCHIVE_CUT] = 0,
@@ -235,7 +233,7 @@ void archive_writer_clear(struct archive_writer *writer)
 
 /* ---- Reading. ---- */
 
-enum { READ_ON = 2 }; /* The block is for the reader alone. */
+constexpr int READ_ON = 2; /* The block is for the reader alone. */
 
 int archive_fault(struct archive_reader *reader, const char *format, ...)
 {
@@ -269,7 +267,7 @@ static int make_room(struct archive_reader *reader, size_t size)
 {
     uint8_t *payload = realloc(reader->payload, ARCHIVE_BLOCK_HEAD + size + GOSSIP_HASH_SIZE);
 
-    if (payload == NULL)
+    if (payload == nullptr)
         return GOSSIP_ERR_NOMEM;
     reader->payload = payload;
     reader->payload_max = size;
@@ -282,13 +280,13 @@ int archive_open(struct archive_reader *reader, const struct gossip_crypto *cryp
     uint8_t header[ARCHIVE_HEADER_SIZE];
     int error;
 
-    *told = (struct gossip_archive){0};
+    *told = (struct gossip_archive){};
     *reader =
         (struct archive_reader){.crypto = crypto, .read = read, .context = context, .told = told};
     error = read_all(reader, header, sizeof(header));
     if (error < 0)
         return error;
-    if (typed_compressor(header, sizeof(header)) != NULL)
+    if (typed_compressor(header, sizeof(header)) != nullptr)
         return archive_fault(reader, ARCHIVE_COMPRESSED " %s",
                              typed_compressor(header, sizeof(header)));
     reader->is_pruned = memcmp(header, pruned_magic, sizeof(pruned_magic)) == 0;
@@ -477,9 +475,9 @@ void archive_close(struct archive_reader *reader)
 {
     roster_clear(&reader->roster);
     free(reader->unpacked.data);
-    reader->unpacked = (struct writer){0};
+    reader->unpacked = (struct writer){};
     free(reader->payload);
-    reader->payload = NULL;
+    reader->payload = nullptr;
 }
 
 int archive_add_body(struct writer *stream, const uint8_t *body, size_t size)

@@ -30,17 +30,15 @@ enum archive_kind {
     ARCHIVE_START = 6, /* Without the floor: the PAGE_AUTHOR that an author's runs follow. */
 };
 
-enum {
-    ARCHIVE_MAGIC_SIZE = 8,
-    ARCHIVE_HEADER_SIZE = ARCHIVE_MAGIC_SIZE + GOSSIP_KEY_SIZE,
-    ARCHIVE_BLOCK_HEAD = 1 + 4, /* Kind and size. */
-    /* Key, epoch, first, last, previous, and the kind of voucher. */
-    ARCHIVE_RUN_HEAD = GOSSIP_KEY_SIZE + GOSSIP_EPOCH_SIZE + 8 + 8 + GOSSIP_HASH_SIZE + 1,
-    ARCHIVE_RUN_HEAD_MAX = ARCHIVE_RUN_HEAD + 2 + PROOF_HALF_MAX,
-    /* In a signed end, after the number of events: whether it has all authors, and a key. */
-    ARCHIVE_SIGNER_SIZE = 1 + GOSSIP_KEY_SIZE,
-    ARCHIVE_PAYLOAD_MAX = ARCHIVE_RUN_HEAD_MAX + GOSSIP_RUN_SIZE_MAX,
-};
+constexpr int ARCHIVE_MAGIC_SIZE = 8;
+constexpr int ARCHIVE_HEADER_SIZE = ARCHIVE_MAGIC_SIZE + GOSSIP_KEY_SIZE;
+constexpr int ARCHIVE_BLOCK_HEAD = 1 + 4; /* Kind and size. */
+/* Key, epoch, first, last, previous, and the kind of voucher. */
+constexpr int ARCHIVE_RUN_HEAD = GOSSIP_KEY_SIZE + GOSSIP_EPOCH_SIZE + 8 + 8 + GOSSIP_HASH_SIZE + 1;
+constexpr int ARCHIVE_RUN_HEAD_MAX = ARCHIVE_RUN_HEAD + 2 + PROOF_HALF_MAX;
+/* In a signed end, after the number of events: whether it has all authors, and a key. */
+constexpr int ARCHIVE_SIGNER_SIZE = 1 + GOSSIP_KEY_SIZE;
+constexpr int ARCHIVE_PAYLOAD_MAX = ARCHIVE_RUN_HEAD_MAX + GOSSIP_RUN_SIZE_MAX;
 
 /* What proves the last event of a run. */
 enum archive_voucher {

@@ -15,7 +15,7 @@ static const uint8_t *walk_bytes(struct reader *reader, size_t *ret_size)
     uint64_t size = read_varint(reader);
 
     if (reader->failed || size > reader->size - reader->offset)
-        return NULL;
+        return nullptr;
     *ret_size = (size_t)size;
     return read_bytes(reader, *ret_size);
 }
@@ -40,15 +40,15 @@ static bool walk_value(const ProtobufCFieldDescriptor *field, uint8_t wire_type,
         read_varint(reader);
         return !reader->failed;
     case PROTOBUF_C_TYPE_FIXED64:
-        return wire_type == PROTOBUF_C_WIRE_TYPE_64BIT && read_bytes(reader, 8) != NULL;
+        return wire_type == PROTOBUF_C_WIRE_TYPE_64BIT && read_bytes(reader, 8) != nullptr;
     case PROTOBUF_C_TYPE_BYTES:
         return wire_type == PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED &&
-               walk_bytes(reader, &size) != NULL;
+               walk_bytes(reader, &size) != nullptr;
     case PROTOBUF_C_TYPE_MESSAGE:
         if (wire_type != PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED)
             return false;
         data = walk_bytes(reader, &size);
-        return data != NULL && levels > 0 &&
+        return data != nullptr && levels > 0 &&
                walk_message((const ProtobufCMessageDescriptor *)field->descriptor, data, size,
                             levels - 1);
     case PROTOBUF_C_TYPE_INT32:

@@ -7,7 +7,6 @@
 #ifndef GOSSIP_CANONICAL_H
 #define GOSSIP_CANONICAL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -43,13 +43,13 @@ const char *limit_read(const char *text, struct write_limit *ret_limit)
     if (limit.is_set && strcmp(text, "none") != 0) {
         if (size >= sizeof(limit.prefix) || !key_is_valid(text, size))
             return "write all, none, or a prefix of 1 to 45 bytes of UTF-8";
-        if (strchr(" !\"#$%&'()+,-./:;<=>?@[\\]^_`{|}~", text[size - 1]) == NULL)
+        if (strchr(" !\"#$%&'()+,-./:;<=>?@[\\]^_`{|}~", text[size - 1]) == nullptr)
             return "end the prefix with a separator, as in shop1/: shop1 would cover shop10 too, "
                    "and * is no wildcard";
         memcpy(limit.prefix, text, size);
     }
     *ret_limit = limit;
-    return NULL;
+    return nullptr;
 }
 
 const char *limit_text(const struct write_limit *limit)
@@ -66,10 +66,9 @@ void record_id(const struct gossip_crypto *crypto, const uint8_t *bytes, size_t 
                  2);
 }
 
-enum {
-    BODY_MAX = CERTIFICATE_MAX - 1 - GOSSIP_SIGNATURE_SIZE,
-    SIGNED_MAX = 32 + GOSSIP_KEY_SIZE + GOSSIP_RECORD_MAX, /* Domain, cluster key and body. */
-};
+constexpr int BODY_MAX = CERTIFICATE_MAX - 1 - GOSSIP_SIGNATURE_SIZE;
+/* Domain, cluster key and body. */
+constexpr int SIGNED_MAX = 32 + GOSSIP_KEY_SIZE + GOSSIP_RECORD_MAX;
 
 static size_t signed_bytes(const char *domain, const uint8_t cluster[GOSSIP_KEY_SIZE],
                            const uint8_t *body, size_t body_size, uint8_t ret_bytes[SIGNED_MAX])
@@ -109,7 +108,7 @@ void certificate_make(const struct gossip_crypto *crypto, const struct signer *s
                       const uint8_t key[GOSSIP_KEY_SIZE], const char *name, uint32_t rights,
                       struct certificate *ret_certificate)
 {
-    certificate_make_limited(crypto, signer, key, name, rights, &(struct write_limit){0},
+    certificate_make_limited(crypto, signer, key, name, rights, &(struct write_limit){},
                              ret_certificate);
 }
 
@@ -129,7 +128,7 @@ void certificate_make_limited(const struct gossip_crypto *crypto, const struct s
     };
     struct certificate certificate = {.rights = message.rights,
                                       .limit = *limit,
-                                      .has_issuer = issuer != NULL,
+                                      .has_issuer = issuer != nullptr,
                                       .generation = signer->generation};
     size_t body_size;
 
@@ -137,7 +136,7 @@ void certificate_make_limited(const struct gossip_crypto *crypto, const struct s
     memcpy(certificate.key, key, GOSSIP_KEY_SIZE);
     node_id(crypto, key, certificate.node);
     memcpy(certificate.name, name, strlen(name));
-    if (issuer != NULL)
+    if (issuer != nullptr)
         memcpy(certificate.issuer, issuer, GOSSIP_KEY_SIZE);
 
     certificate.bytes[0] = GOSSIP_SIGNED_CERTIFICATE;
@@ -154,7 +153,7 @@ bool certificate_read(const struct gossip_crypto *crypto, const uint8_t *bytes, 
 {
     struct record_arena arena;
     struct wire_certificate message;
-    struct certificate certificate = {0};
+    struct certificate certificate = {};
 
     if (size <= 1 + GOSSIP_SIGNATURE_SIZE || size > CERTIFICATE_MAX ||
         bytes[0] != GOSSIP_SIGNED_CERTIFICATE)
@@ -175,8 +174,8 @@ bool certificate_read(const struct gossip_crypto *crypto, const uint8_t *bytes, 
     memcpy(certificate.name, message.name.data, message.name.size);
     certificate.rights = message.rights;
     certificate.generation = message.generation;
-    certificate.has_issuer = message.issuer != NULL;
-    if (message.issuer != NULL)
+    certificate.has_issuer = message.issuer != nullptr;
+    if (message.issuer != nullptr)
         memcpy(certificate.issuer, message.issuer, GOSSIP_KEY_SIZE);
     memcpy(certificate.bytes, bytes, size);
     certificate.size = size;
@@ -199,7 +198,7 @@ bool certificate_verify(const struct gossip_crypto *crypto, const struct keyring
         return false;
     if (!certificate->has_issuer)
         return is_signed_by_cluster(crypto, keyring, certificate);
-    if (issuer == NULL || issuer->has_issuer || !(issuer->rights & GOSSIP_RIGHT_ADMIT) ||
+    if (issuer == nullptr || issuer->has_issuer || !(issuer->rights & GOSSIP_RIGHT_ADMIT) ||
         memcmp(issuer->key, certificate->issuer, GOSSIP_KEY_SIZE) != 0)
         return false;
     return crypto->key_valid(issuer->key) && is_signed_by_cluster(crypto, keyring, issuer) &&

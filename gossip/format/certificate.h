@@ -10,12 +10,10 @@
 #include "gossip/format/keyring.h"
 #include "gossip/format/wire.h"
 
-enum {
-    /* More would not fit into a welcome, beside an issuer. */
-    NAME_AND_PREFIX_MAX = 46,
-    /* The longest one: type, key, name and prefix, rights, issuer, signature. */
-    CERTIFICATE_MAX = 1 + 34 + 4 + NAME_AND_PREFIX_MAX + 6 + 34 + 64,
-};
+/* More would not fit into a welcome, beside an issuer. */
+constexpr int NAME_AND_PREFIX_MAX = 46;
+/* The longest one: type, key, name and prefix, rights, issuer, signature. */
+constexpr int CERTIFICATE_MAX = 1 + 34 + 4 + NAME_AND_PREFIX_MAX + 6 + 34 + 64;
 
 /* Which application events a member may write. All zero: any. */
 struct write_limit {
@@ -50,7 +48,9 @@ struct certificate {
 
 /* The upper bits of rights are no rights: after so many seconds of silence the member is removed.
  * Nor is GOSSIP_MAY_RETURN, below them. */
-enum { EXPIRY_SHIFT = 8, EXPIRY_MAX_S = 0xffffff, RIGHTS_MASK = 0x7f };
+constexpr int EXPIRY_SHIFT = 8;
+constexpr int EXPIRY_MAX_S = 0xffffff;
+constexpr int RIGHTS_MASK = 0x7f;
 
 /* 0: the member does not expire. */
 static inline uint64_t rights_expiry_ms(uint32_t rights)
@@ -59,7 +59,7 @@ static inline uint64_t rights_expiry_ms(uint32_t rights)
 }
 
 /* With this bit, the right to evict is only that to remove members that expire. */
-enum { RIGHT_ONLY_EXPIRING = 4 };
+constexpr int RIGHT_ONLY_EXPIRING = 4;
 
 /* Whether a certificate gives the whole right. */
 static inline bool certificate_may_evict(const struct certificate *certificate)

@@ -30,13 +30,13 @@ static void read_into(struct reader *reader, size_t size, uint8_t *ret_bytes)
 {
     const uint8_t *bytes = read_bytes(reader, size);
 
-    if (bytes != NULL)
+    if (bytes != nullptr)
         memcpy(ret_bytes, bytes, size);
 }
 
 bool copy_list_read(const struct frame *frame, struct copy_list *ret_list)
 {
-    struct reader reader = {0};
+    struct reader reader = {};
 
     if (!list_field_find(frame, &reader.data, &reader.size))
         return false;

@@ -9,11 +9,9 @@
 #include "gossip/base/bytes.h"
 #include "gossip/format/frame.h"
 
-enum {
-    LISTED_HASH_SIZE = 16,
-    LISTED_COPIES_MAX = 128,
-    LISTED_BRANCHES_MAX = 16,
-};
+constexpr int LISTED_HASH_SIZE = 16;
+constexpr int LISTED_COPIES_MAX = 128;
+constexpr int LISTED_BRANCHES_MAX = 16;
 
 struct listed_copy {
     uint64_t seq; /* The copy's seq in the chain of the list's author. Entries ascend by it. */

@@ -6,16 +6,14 @@
 #include "gossip/base/bytes.h"
 #include "gossip/base/small_limits.h"
 
-enum {
-    VERSION = SHIPPED_OR_SMALL(1, 129),
-    TAG_OFFSET = GOSSIP_HEADER_SIZE,
-    TAG_SIZE = 16,
-    BODY_SIZE_OFFSET = TAG_OFFSET + TAG_SIZE,
-    BODY_OFFSET = BODY_SIZE_OFFSET + 2,
-    BOX_SIGNED = 56, /* Bytes of the header that the box's tag covers. */
-    BOX_MIN = GOSSIP_BOX_HEADER_SIZE + 1 + GOSSIP_BOX_TAG_SIZE,
-    WELCOME_MIN = BODY_OFFSET + GOSSIP_SIGNATURE_SIZE,
-};
+constexpr int VERSION = SHIPPED_OR_SMALL(1, 129);
+constexpr int TAG_OFFSET = GOSSIP_HEADER_SIZE;
+constexpr int TAG_SIZE = 16;
+constexpr int BODY_SIZE_OFFSET = TAG_OFFSET + TAG_SIZE;
+constexpr int BODY_OFFSET = BODY_SIZE_OFFSET + 2;
+constexpr int BOX_SIGNED = 56; /* Bytes of the header that the box's tag covers. */
+constexpr int BOX_MIN = GOSSIP_BOX_HEADER_SIZE + 1 + GOSSIP_BOX_TAG_SIZE;
+constexpr int WELCOME_MIN = BODY_OFFSET + GOSSIP_SIGNATURE_SIZE;
 
 static const uint8_t magic[3] = {'g', 's', 'p'};
 
@@ -107,19 +105,17 @@ enum gossip_verdict greeting_open(const struct gossip_crypto *crypto,
     if (!wire_decode_hello(arena, greeting.body, greeting.body_size, &greeting.message))
         return GOSSIP_DATAGRAM_MALFORMED;
     /* A welcome must have these fields, and a hello must not. */
-    if ((greeting.message.echo != NULL) != (kind == DATAGRAM_WELCOME) ||
-        (greeting.message.token != NULL) != (kind == DATAGRAM_WELCOME) ||
+    if ((greeting.message.echo != nullptr) != (kind == DATAGRAM_WELCOME) ||
+        (greeting.message.token != nullptr) != (kind == DATAGRAM_WELCOME) ||
         greeting.message.has_counter != (kind == DATAGRAM_WELCOME))
         return GOSSIP_DATAGRAM_MALFORMED;
     *ret_greeting = greeting;
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 
-enum {
-    BEACON_NONCE_OFFSET = TAG_OFFSET + TAG_SIZE,
-    BEACON_SENDER_OFFSET = BEACON_NONCE_OFFSET + GOSSIP_NONCE_SIZE,
-    BEACON_PORT_OFFSET = BEACON_SENDER_OFFSET + GOSSIP_ID_SIZE,
-};
+constexpr int BEACON_NONCE_OFFSET = TAG_OFFSET + TAG_SIZE;
+constexpr int BEACON_SENDER_OFFSET = BEACON_NONCE_OFFSET + GOSSIP_NONCE_SIZE;
+constexpr int BEACON_PORT_OFFSET = BEACON_SENDER_OFFSET + GOSSIP_ID_SIZE;
 
 /* The tag covers the sender's address, so a copy from elsewhere is worthless. The zone differs from
  * machine to machine. */
@@ -181,7 +177,7 @@ bool beacon_open(const struct gossip_crypto *crypto, const uint8_t gate[GOSSIP_C
     return true;
 }
 
-enum { GREETING_SIGNED_MAX = 32 + GOSSIP_KEY_SIZE + GOSSIP_ID_SIZE + GOSSIP_HELLO_SIZE };
+constexpr int GREETING_SIGNED_MAX = 32 + GOSSIP_KEY_SIZE + GOSSIP_ID_SIZE + GOSSIP_HELLO_SIZE;
 
 static size_t greeting_signed(const uint8_t cluster[GOSSIP_KEY_SIZE], enum datagram_kind kind,
                               const uint8_t *receiver, const uint8_t *body, size_t body_size,
@@ -361,7 +357,7 @@ void update_write(const struct gossip_crypto *crypto, const uint8_t key[32],
     gossip_wipe(plain, sizeof(plain));
 }
 
-enum { DIGEST_SIGNED_MAX = 32 + 32 + 2 * GOSSIP_ID_SIZE + 16 + GOSSIP_PLAIN_MAX };
+constexpr int DIGEST_SIGNED_MAX = 32 + 32 + 2 * GOSSIP_ID_SIZE + 16 + GOSSIP_PLAIN_MAX;
 
 static size_t digest_signed(const uint8_t cluster[GOSSIP_KEY_SIZE], const struct box_header *header,
                             const uint8_t *message, size_t size,
@@ -435,7 +431,7 @@ void address_read(const uint8_t bytes[ADDRESS_SIZE], struct gossip_address *ret_
 
 bool address_is_any(const struct gossip_address *address)
 {
-    static const uint8_t any[2][16] = {{0}, {[10] = 0xff, 0xff}};
+    static const uint8_t any[2][16] = {{}, {[10] = 0xff, 0xff}};
 
     return memcmp(address->ip, any[0], 16) == 0 || memcmp(address->ip, any[1], 16) == 0;
 }

@@ -96,10 +96,8 @@ void greeting_set_tag(const struct gossip_crypto *crypto,
 
 /* An update answers a hello that bore a replaced secret. It has a renewal and its secret, encrypted
  * like a box. */
-enum {
-    UPDATE_SIZE =
-        GOSSIP_BOX_HEADER_SIZE + RENEWAL_SIZE + GOSSIP_CLUSTER_SECRET_SIZE + GOSSIP_BOX_TAG_SIZE,
-};
+constexpr int UPDATE_SIZE =
+    GOSSIP_BOX_HEADER_SIZE + RENEWAL_SIZE + GOSSIP_CLUSTER_SECRET_SIZE + GOSSIP_BOX_TAG_SIZE;
 
 struct update_header {
     const uint8_t *echo;   /* The nonce of the hello. */
@@ -117,7 +115,7 @@ void update_write(const struct gossip_crypto *crypto, const uint8_t key[32],
 
 /* A beacon tells the members on a local network where its sender is. It is as large as the hello
  * that answers it. */
-enum { BEACON_SIZE = GOSSIP_HELLO_SIZE };
+constexpr int BEACON_SIZE = GOSSIP_HELLO_SIZE;
 
 struct beacon {
     uint8_t nonce[GOSSIP_NONCE_SIZE];
@@ -173,7 +171,7 @@ void token_make(const struct gossip_crypto *crypto, const uint8_t key[32],
                 uint64_t boot_id, uint64_t slot, uint8_t ret_token[GOSSIP_TOKEN_SIZE]);
 
 /* An address in messages and hashes: 16 bytes and the port. */
-enum { ADDRESS_SIZE = 18 };
+constexpr int ADDRESS_SIZE = 18;
 void address_write(const struct gossip_address *address, uint8_t ret_bytes[ADDRESS_SIZE]);
 void address_read(const uint8_t bytes[ADDRESS_SIZE], struct gossip_address *ret_address);
 bool address_equal(const struct gossip_address *a, const struct gossip_address *b);
@@ -187,7 +185,8 @@ bool address_shares_router(const struct gossip_address *a, const struct gossip_a
 bool address_is_any(const struct gossip_address *address);
 
 /* An address in fe80::/64 has the number of its interface in bytes that are zero on the link. */
-enum { ZONE_OFFSET = 4, ZONE_SIZE = 4 };
+constexpr int ZONE_OFFSET = 4;
+constexpr int ZONE_SIZE = 4;
 bool address_may_have_zone(const struct gossip_address *address);
 
 /* 0: it has none. */

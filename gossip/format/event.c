@@ -80,7 +80,7 @@ bool chain_advance(struct chain *chain, const struct gossip_crypto *crypto,
 
     assert(body_size <= GOSSIP_BODY_MAX && chain->seq < GOSSIP_COUNTER_MAX);
     while (frame_next(&entries, &entry)) {
-        if (entry.id == NULL)
+        if (entry.id == nullptr)
             continue;
         mentions_hash_add(crypto, chain->mentions_hash, entry.id);
         chain->mentions++;
@@ -95,7 +95,7 @@ bool chain_advance(struct chain *chain, const struct gossip_crypto *crypto,
     return true;
 }
 
-enum { SEALED_SIZE = sizeof(GOSSIP_DOMAIN_SEAL) + GOSSIP_HASH_SIZE };
+constexpr int SEALED_SIZE = sizeof(GOSSIP_DOMAIN_SEAL) + GOSSIP_HASH_SIZE;
 
 static void sealed_bytes(const uint8_t hash[GOSSIP_HASH_SIZE], uint8_t ret_bytes[SEALED_SIZE])
 {
@@ -126,5 +126,5 @@ const uint8_t *stream_read_body(struct reader *stream, size_t *ret_size)
     uint64_t size = read_varint(stream);
 
     *ret_size = (size_t)size;
-    return size > GOSSIP_BODY_MAX ? NULL : read_bytes(stream, (size_t)size);
+    return size > GOSSIP_BODY_MAX ? nullptr : read_bytes(stream, (size_t)size);
 }

@@ -5,8 +5,8 @@
 
 #include "gossip/gossip.h"
 
-enum { BODY_MAX = EVICTION_MAX - 1 - GOSSIP_SIGNATURE_SIZE };
-_Static_assert((int)EVICTION_MAX <= (int)GOSSIP_RECORD_MAX, "the longest is a record");
+constexpr int BODY_MAX = EVICTION_MAX - 1 - GOSSIP_SIGNATURE_SIZE;
+static_assert(EVICTION_MAX <= GOSSIP_RECORD_MAX, "the longest is a record");
 
 static void make(const struct gossip_crypto *crypto, const struct signer *signer,
                  struct wire_eviction *message, const struct eviction_last *last,
@@ -45,7 +45,7 @@ size_t eviction_make_part(const struct gossip_crypto *crypto, const struct signe
                      ? first + GOSSIP_EVICTION_EPOCHS_MAX
                      : last_count;
     struct wire_eviction message = {.key = key, .last_count = end - first};
-    uint8_t span[2 * GOSSIP_EPOCH_SIZE] = {0};
+    uint8_t span[2 * GOSSIP_EPOCH_SIZE] = {};
     uint8_t *high = span + GOSSIP_EPOCH_SIZE;
 
     memset(high, 0xff, GOSSIP_EPOCH_SIZE);
@@ -114,10 +114,10 @@ bool eviction_read(const struct gossip_crypto *crypto, const uint8_t *bytes, siz
         memcpy(ret_eviction->last[i].hash, message.last[i].hash, GOSSIP_HASH_SIZE);
     }
     memset(ret_eviction->span[1], 0xff, GOSSIP_EPOCH_SIZE);
-    if (message.span != NULL)
+    if (message.span != nullptr)
         memcpy(ret_eviction->span, message.span, sizeof(ret_eviction->span));
-    ret_eviction->has_issuer = message.issuer != NULL;
-    if (message.issuer != NULL)
+    ret_eviction->has_issuer = message.issuer != nullptr;
+    if (message.issuer != nullptr)
         memcpy(ret_eviction->issuer, message.issuer, GOSSIP_KEY_SIZE);
     memcpy(ret_eviction->bytes, bytes, size);
     ret_eviction->size = size;
@@ -132,9 +132,9 @@ bool eviction_verify(const struct gossip_crypto *crypto, const struct keyring *k
         return keyring_verify(crypto, keyring, eviction->generation, GOSSIP_DOMAIN_EVICTION,
                               eviction->bytes, eviction->size);
     /* certificate_verify() with NULL accepts issuer only if a key of the cluster has signed it. */
-    return issuer != NULL && (issuer->rights & GOSSIP_RIGHT_EVICT) &&
+    return issuer != nullptr && (issuer->rights & GOSSIP_RIGHT_EVICT) &&
            memcmp(issuer->key, eviction->issuer, GOSSIP_KEY_SIZE) == 0 &&
-           certificate_verify(crypto, keyring, issuer, NULL) &&
+           certificate_verify(crypto, keyring, issuer, nullptr) &&
            record_verify(crypto, GOSSIP_DOMAIN_EVICTION, keyring->cluster, eviction->bytes,
                          eviction->size, issuer->key);
 }

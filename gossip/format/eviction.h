@@ -8,10 +8,9 @@
 
 #include "gossip/format/certificate.h"
 
-enum {
-    /* The longest one: type, key, 64 last events, issuer, span, signature. */
-    EVICTION_MAX = 1 + 34 + GOSSIP_EVICTION_EPOCHS_MAX * 56 + 34 + 18 + GOSSIP_SIGNATURE_SIZE,
-};
+/* The longest one: type, key, 64 last events, issuer, span, signature. */
+constexpr int EVICTION_MAX =
+    1 + 34 + GOSSIP_EVICTION_EPOCHS_MAX * 56 + 34 + 18 + GOSSIP_SIGNATURE_SIZE;
 
 /* The last event that counts in one epoch. */
 struct eviction_last {

@@ -2,9 +2,8 @@
 
 #include <string.h>
 
-enum {
-    FIXED_MAX = GOSSIP_ID_SIZE + 3 * GOSSIP_HASH_SIZE + GOSSIP_SIGNATURE_SIZE + 3 * VARINT_MAX_SIZE
-};
+constexpr int FIXED_MAX =
+    GOSSIP_ID_SIZE + 3 * GOSSIP_HASH_SIZE + GOSSIP_SIGNATURE_SIZE + 3 * VARINT_MAX_SIZE;
 
 void excerpt_write(const struct excerpt *excerpt, struct writer *writer)
 {
@@ -14,12 +13,12 @@ void excerpt_write(const struct excerpt *excerpt, struct writer *writer)
     write_bytes(writer, excerpt->hash, GOSSIP_HASH_SIZE);
     write_bytes(writer, excerpt->previous, GOSSIP_HASH_SIZE);
     write_bytes(writer, excerpt->mentions_hash, GOSSIP_HASH_SIZE);
-    write_varint(writer, 2 * excerpt->link_count + (excerpt->seal != NULL));
-    if (excerpt->seal != NULL)
+    write_varint(writer, 2 * excerpt->link_count + (excerpt->seal != nullptr));
+    if (excerpt->seal != nullptr)
         write_bytes(writer, excerpt->seal, GOSSIP_SIGNATURE_SIZE);
     write_varint(writer, excerpt->body_size);
     write_bytes(writer, excerpt->body, excerpt->body_size);
-    if (excerpt->links != NULL)
+    if (excerpt->links != nullptr)
         write_bytes(writer, excerpt->links, excerpt->link_count * PROOF_LINK_SIZE);
 }
 
@@ -44,7 +43,7 @@ bool excerpt_read(const uint8_t *bytes, size_t size, struct excerpt *ret_excerpt
     excerpt.link_count = (size_t)(links / 2);
     excerpt.body_size = (size_t)body_size;
     excerpt.body = read_bytes(&reader, excerpt.body_size);
-    if (reader.offset < size || excerpt.seal == NULL)
+    if (reader.offset < size || excerpt.seal == nullptr)
         excerpt.links = read_bytes(&reader, excerpt.link_count * PROOF_LINK_SIZE);
     if (reader.failed || reader.offset != size ||
         !frame_read(excerpt.body, excerpt.body_size, &excerpt.frame))
@@ -59,7 +58,7 @@ bool excerpt_follow(const struct gossip_crypto *crypto, const struct chain_owner
 {
     uint8_t inner[GOSSIP_HASH_SIZE];
 
-    if (count > excerpt->link_count || (count > 0 && excerpt->links == NULL))
+    if (count > excerpt->link_count || (count > 0 && excerpt->links == nullptr))
         return false;
     event_inner(crypto, excerpt->mentions_hash, excerpt->body, excerpt->body_size, inner);
     event_hash(crypto, owner, excerpt->seq, excerpt->previous, (uint32_t)excerpt->body_size, inner,

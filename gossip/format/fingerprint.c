@@ -5,14 +5,12 @@
 #include "gossip/base/bytes.h"
 #include "gossip/base/crypto.h"
 
-enum {
-    PLACE_INODE = 0,
-    PLACE_BIRTH = 4,
-    PLACE_MACHINE = 8,
-    PLACE_FIRST = 16,
-    PLACE_CHECK = 24,
-    PLACE_END = GOSSIP_HASH_SIZE,
-};
+constexpr int PLACE_INODE = 0;
+constexpr int PLACE_BIRTH = 4;
+constexpr int PLACE_MACHINE = 8;
+constexpr int PLACE_FIRST = 16;
+constexpr int PLACE_CHECK = 24;
+constexpr int PLACE_END = GOSSIP_HASH_SIZE;
 
 /* Writes the beginning of a hash to the bytes from offset to end. Always uses the same hash
  * function, whatever cryptography the node uses, since the store makes the fingerprint. */

@@ -9,18 +9,16 @@
 #include "gossip/gossip.h"
 #include "gossip/values.h"
 
-enum {
-    KEY_FIELD = 1,
-    SUPERSEDES_FIELD = 2,
-    SUPERSEDES_HASH_FIELD = 1,
-    PAYLOAD_FIELD = 3,
-    ONCE_FIELD = 4,
-    BESIDE_FIELD = 5,
-    AHEAD_FIELD = 6,
-    TTL_FIELD = 7,
-    LIST_FIELD = 8,
-    ORIGIN_FIELD = 9,
-};
+constexpr int KEY_FIELD = 1;
+constexpr int SUPERSEDES_FIELD = 2;
+constexpr int SUPERSEDES_HASH_FIELD = 1;
+constexpr int PAYLOAD_FIELD = 3;
+constexpr int ONCE_FIELD = 4;
+constexpr int BESIDE_FIELD = 5;
+constexpr int AHEAD_FIELD = 6;
+constexpr int TTL_FIELD = 7;
+constexpr int LIST_FIELD = 8;
+constexpr int ORIGIN_FIELD = 9;
 
 static const uint8_t no_hash[GOSSIP_HASH_SIZE];
 
@@ -36,7 +34,7 @@ enum wire_type {
 static bool entries_are_valid(struct reader *reader, uint32_t *ret_knowns, uint32_t *ret_news)
 {
     uint64_t mention = 0;
-    const uint8_t *before = NULL;
+    const uint8_t *before = nullptr;
     uint64_t count = read_varint(reader);
 
     if (reader->failed || count > GOSSIP_CONTEXT_ENTRIES_MAX)
@@ -62,7 +60,7 @@ static bool entries_are_valid(struct reader *reader, uint32_t *ret_knowns, uint3
 
         if (reader->failed || seq == 0 || seq > GOSSIP_COUNTER_MAX)
             return false;
-        if (before != NULL && memcmp(before, id, GOSSIP_ID_SIZE) >= 0)
+        if (before != nullptr && memcmp(before, id, GOSSIP_ID_SIZE) >= 0)
             return false;
         before = id;
     }
@@ -72,7 +70,7 @@ static bool entries_are_valid(struct reader *reader, uint32_t *ret_knowns, uint3
 bool frame_read(const uint8_t *body, size_t size, struct frame *ret_frame)
 {
     struct reader reader = {body, size, 0, false};
-    struct frame frame = {0};
+    struct frame frame = {};
     size_t start;
 
     if (size > GOSSIP_BODY_MAX)
@@ -117,7 +115,7 @@ struct frame_entries frame_entries(const struct frame *frame)
 
 bool frame_next(struct frame_entries *entries, struct frame_entry *ret_entry)
 {
-    struct frame_entry entry = {0};
+    struct frame_entry entry = {};
 
     if (entries->knowns > 0) {
         entries->mention += next_varint(entries);
@@ -141,7 +139,7 @@ static size_t known_count(const struct frame_entry *entries, size_t count)
 {
     size_t knowns = 0;
 
-    while (knowns < count && entries[knowns].id == NULL)
+    while (knowns < count && entries[knowns].id == nullptr)
         knowns++;
     return knowns;
 }
@@ -447,7 +445,7 @@ void supersedes_field_write(uint8_t ret_bytes[SUPERSEDES_FIELD_SIZE],
 
 bool key_is_valid(const void *key, size_t size)
 {
-    return size > 0 && size <= GOSSIP_VALUE_KEY_MAX && memchr(key, 0, size) == NULL &&
+    return size > 0 && size <= GOSSIP_VALUE_KEY_MAX && memchr(key, 0, size) == nullptr &&
            utf8_is_valid(key, size);
 }
 

@@ -8,7 +8,6 @@
 
 #include "gossip/limits.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -68,7 +67,7 @@ bool payload_find(const struct frame *frame, const uint8_t **ret_payload, size_t
 
 /* The field of a reissued event: its author wrote the original in an epoch that forked. The field
  * holds the hash of the original. Written before the payload. */
-enum { SUPERSEDES_FIELD_SIZE = 4 + GOSSIP_HASH_SIZE };
+constexpr int SUPERSEDES_FIELD_SIZE = 4 + GOSSIP_HASH_SIZE;
 void supersedes_field_write(uint8_t ret_bytes[SUPERSEDES_FIELD_SIZE],
                             const uint8_t hash[GOSSIP_HASH_SIZE]);
 
@@ -77,7 +76,7 @@ bool supersedes_find(const struct frame *frame, const uint8_t **ret_hash);
 
 /* The field of a copy whose original was written under a former key of the node. It holds that key.
  * *ret_key is lent from the frame. Written after the ttl. */
-enum { ORIGIN_FIELD_SIZE = 2 + GOSSIP_KEY_SIZE };
+constexpr int ORIGIN_FIELD_SIZE = 2 + GOSSIP_KEY_SIZE;
 void origin_field_write(uint8_t ret_bytes[ORIGIN_FIELD_SIZE], const uint8_t key[GOSSIP_KEY_SIZE]);
 bool origin_field_find(const struct frame *frame, const uint8_t **ret_key);
 
@@ -114,7 +113,7 @@ bool frame_copy_key(const struct frame *frame, char ret_key[GOSSIP_VALUE_KEY_MAX
 /* Whether the event has this key; with "", whether it has none. */
 bool frame_has_key(const struct frame *frame, const char *key);
 
-enum { BESIDE_HASH_SIZE = 16 };
+constexpr int BESIDE_HASH_SIZE = 16;
 
 /* The events that a put or delete does not replace although they are in its context, by the first
  * bytes of their hashes. */
@@ -142,7 +141,7 @@ uint64_t frame_ttl_ms(const struct frame *frame);
 
 /* The field for a stamp that is ahead of its author's wall clock: the difference in milliseconds.
  * Written last. Without this field, the stamp has the time of the wall clock. */
-enum { AHEAD_FIELD_MAX = 1 + 10 };
+constexpr int AHEAD_FIELD_MAX = 1 + 10;
 size_t ahead_field_size(uint64_t ahead_ms);
 void ahead_field_write(uint8_t *ret_bytes, uint64_t ahead_ms);
 

@@ -15,12 +15,12 @@ int cluster_make(const struct gossip_crypto *crypto, const uint8_t *seed, const 
 {
     struct gossip_cluster *cluster = gossip_secret_alloc(sizeof(*cluster));
 
-    if (cluster == NULL)
+    if (cluster == nullptr)
         return GOSSIP_ERR_NOMEM;
     memcpy(cluster->seed, seed, GOSSIP_SEED_SIZE);
     memcpy(cluster->gate, gate, GOSSIP_CLUSTER_SECRET_SIZE);
     crypto->key_pair(cluster->seed, cluster->key, cluster->secret);
-    cluster->renewal = (struct renewal){0};
+    cluster->renewal = (struct renewal){};
     memcpy(cluster->renewal.key, cluster->key, GOSSIP_KEY_SIZE);
     *ret_cluster = cluster;
     return GOSSIP_OK;
@@ -52,15 +52,15 @@ static int draw_cluster(const struct gossip_cluster *older, struct gossip_time *
     int error = time->ops->random(time, bytes, sizeof(bytes));
 
     if (error >= 0)
-        error = older == NULL ? cluster_make(crypto, bytes, gate, ret_cluster)
-                              : cluster_renew(crypto, older, bytes, gate, ret_cluster);
+        error = older == nullptr ? cluster_make(crypto, bytes, gate, ret_cluster)
+                                 : cluster_renew(crypto, older, bytes, gate, ret_cluster);
     gossip_wipe(bytes, sizeof(bytes));
     return error;
 }
 
 int gossip_cluster_create(struct gossip_time *time, struct gossip_cluster **ret_cluster)
 {
-    return draw_cluster(NULL, time, ret_cluster);
+    return draw_cluster(nullptr, time, ret_cluster);
 }
 
 int gossip_cluster_create_next(const struct gossip_cluster *cluster, struct gossip_time *time,
@@ -71,7 +71,7 @@ int gossip_cluster_create_next(const struct gossip_cluster *cluster, struct goss
 
 struct signer cluster_signer(const struct gossip_cluster *cluster)
 {
-    return (struct signer){cluster->key, NULL, cluster->secret, cluster->renewal.generation};
+    return (struct signer){cluster->key, nullptr, cluster->secret, cluster->renewal.generation};
 }
 
 struct signer identity_signer(const struct gossip_identity *identity)
@@ -89,7 +89,7 @@ int identity_begin(const struct gossip_crypto *crypto, const uint8_t *seed,
 {
     struct gossip_identity *identity = gossip_secret_alloc(sizeof(*identity));
 
-    if (identity == NULL)
+    if (identity == nullptr)
         return GOSSIP_ERR_NOMEM;
     memset(identity, 0, sizeof(*identity));
     memcpy(identity->seed, seed, GOSSIP_SEED_SIZE);
@@ -150,7 +150,7 @@ const uint8_t *identity_seed_of(const struct gossip_identity *identity,
 {
     if (identity->has_former && memcmp(identity->previous[0], key, GOSSIP_KEY_SIZE) == 0)
         return identity->former;
-    return memcmp(identity->key, key, GOSSIP_KEY_SIZE) == 0 ? identity->seed : NULL;
+    return memcmp(identity->key, key, GOSSIP_KEY_SIZE) == 0 ? identity->seed : nullptr;
 }
 
 bool identity_had_key(const struct gossip_identity *identity, const uint8_t key[GOSSIP_KEY_SIZE])
@@ -181,7 +181,7 @@ int gossip_identity_create_limited(const struct gossip_cluster *cluster, const c
     struct write_limit limit;
     int error;
 
-    if (writes == NULL || limit_read(writes, &limit) != NULL || !limit_fits(&limit, name) ||
+    if (writes == nullptr || limit_read(writes, &limit) != nullptr || !limit_fits(&limit, name) ||
         (limit.is_set && (rights & RIGHTS_MASK) != 0))
         return GOSSIP_ERR_INVALID;
     error = gossip_identity_create(cluster, name, rights, time, ret_identity);
@@ -235,7 +235,7 @@ bool identity_is_sound(const struct gossip_crypto *crypto, const struct gossip_i
     if (!crypto->verify(signature, trial, sizeof(trial), identity->key))
         return false;
     return certificate_verify(crypto, &keyring, &identity->certificate,
-                              identity->has_issuer ? &identity->issuer : NULL);
+                              identity->has_issuer ? &identity->issuer : nullptr);
 }
 
 /* The text form: a title, then lines of a word and hex digits, in this order. Version 2 is for
@@ -358,7 +358,7 @@ static bool key_follows(struct typed *typed, const char *word, uint8_t ret_bytes
 
 static int invalid_at(const struct typed *typed, size_t *ret_line)
 {
-    if (ret_line != NULL)
+    if (ret_line != nullptr)
         *ret_line = typed->line;
     return GOSSIP_ERR_INVALID;
 }
@@ -468,7 +468,7 @@ int gossip_identity_from_text(const char *text, size_t size, struct gossip_ident
     bool is_renewed;
     int error;
 
-    if (identity == NULL)
+    if (identity == nullptr)
         return GOSSIP_ERR_NOMEM;
     memset(identity, 0, sizeof(*identity));
     typed_begin(&typed, text, size);

@@ -8,7 +8,7 @@
 #include "gossip/gossip.h"
 
 /* An identity remembers so many of the keys that its node had before. */
-enum { PREVIOUS_KEYS_MAX = 8 };
+constexpr int PREVIOUS_KEYS_MAX = 8;
 
 struct gossip_cluster {
     uint8_t seed[GOSSIP_SEED_SIZE]; /* Of the signing key. */

@@ -13,7 +13,7 @@ void keyring_clear(struct keyring *keyring)
         free(keyring->items[i]);
     }
     free(keyring->items);
-    *keyring = (struct keyring){0};
+    *keyring = (struct keyring){};
 }
 
 uint32_t keyring_generation(const struct keyring *keyring)
@@ -34,7 +34,7 @@ struct keyring_entry *keyring_find(const struct keyring *keyring, const struct r
         if (compare(&keyring->items[i]->renewal, renewal) == 0)
             return keyring->items[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 static struct keyring_entry *find_key(const struct keyring *keyring, uint32_t generation,
@@ -46,14 +46,14 @@ static struct keyring_entry *find_key(const struct keyring *keyring, uint32_t ge
         if (renewal->generation == generation && memcmp(renewal->key, key, GOSSIP_KEY_SIZE) == 0)
             return keyring->items[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 bool keyring_has(const struct keyring *keyring, uint32_t generation,
                  const uint8_t key[GOSSIP_KEY_SIZE])
 {
     return generation == 0 ? memcmp(keyring->cluster, key, GOSSIP_KEY_SIZE) == 0
-                           : find_key(keyring, generation, key) != NULL;
+                           : find_key(keyring, generation, key) != nullptr;
 }
 
 struct keyring_entry *keyring_parent(const struct keyring *keyring,
@@ -61,7 +61,7 @@ struct keyring_entry *keyring_parent(const struct keyring *keyring,
 {
     const struct renewal *renewal = &entry->renewal;
 
-    return renewal->generation == 0 ? NULL
+    return renewal->generation == 0 ? nullptr
                                     : find_key(keyring, renewal->generation - 1, renewal->signer);
 }
 
@@ -71,9 +71,9 @@ static void derive_secrets(const struct gossip_crypto *crypto, struct keyring *k
 {
     for (size_t i = keyring->count; i-- > 0;) {
         const struct keyring_entry *child = keyring->items[i];
-        struct keyring_entry *parent = child->has_secret ? keyring_parent(keyring, child) : NULL;
+        struct keyring_entry *parent = child->has_secret ? keyring_parent(keyring, child) : nullptr;
 
-        if (parent == NULL || parent->has_secret)
+        if (parent == nullptr || parent->has_secret)
             continue;
         renewal_secret_before(crypto, &child->renewal, child->secret, parent->secret);
         parent->has_secret = parent->renewal.generation == 0 ||
@@ -88,7 +88,7 @@ int keyring_add(const struct gossip_crypto *crypto, struct keyring *keyring,
     struct keyring_entry **items;
     size_t place = keyring->count;
 
-    if (entry != NULL) {
+    if (entry != nullptr) {
         *ret_entry = entry;
         return GOSSIP_OK;
     }
@@ -96,11 +96,11 @@ int keyring_add(const struct gossip_crypto *crypto, struct keyring *keyring,
         return GOSSIP_ERR_LIMIT;
     items = array_reserve(keyring->items, &keyring->capacity, keyring->count + 1,
                           sizeof(struct keyring_entry *));
-    if (items == NULL)
+    if (items == nullptr)
         return GOSSIP_ERR_NOMEM;
     keyring->items = items;
     entry = calloc(1, sizeof(*entry));
-    if (entry == NULL)
+    if (entry == nullptr)
         return GOSSIP_ERR_NOMEM;
     entry->renewal = *renewal;
     for (; place > 0 && compare(&items[place - 1]->renewal, renewal) > 0; place--)

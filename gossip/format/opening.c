@@ -3,14 +3,12 @@
 #include <assert.h>
 #include <string.h>
 
-enum {
-    WORD_SIZE = 4,
-    STAGE_OFFSET = 4,
-    FIRST_OFFSET = 4,
-    HOPS_OFFSET = 7,
-    REQUEST_OFFSET = 8,
-    WALK_OFFSET = 12,
-};
+constexpr int WORD_SIZE = 4;
+constexpr int STAGE_OFFSET = 4;
+constexpr int FIRST_OFFSET = 4;
+constexpr int HOPS_OFFSET = 7;
+constexpr int REQUEST_OFFSET = 8;
+constexpr int WALK_OFFSET = 12;
 
 static const uint8_t walk_word[WORD_SIZE] = {'t', 'r', 'e', 'e'};
 static const uint8_t list_word[WORD_SIZE] = {'l', 'i', 's', 't'};
@@ -28,7 +26,7 @@ void opening_write(const struct opening *opening, uint8_t nonce[GOSSIP_NONCE_SIZ
         return;
     }
     memcpy(nonce + REQUEST_OFFSET, search_word, WORD_SIZE);
-    if (stage_words[opening->stage] == NULL)
+    if (stage_words[opening->stage] == nullptr)
         return;
     memcpy(nonce + STAGE_OFFSET, stage_words[opening->stage], WORD_SIZE);
     if (opening->hops > 0)
@@ -50,7 +48,8 @@ struct opening opening_read(const uint8_t nonce[GOSSIP_NONCE_SIZE])
     }
     opening.stage = FILL_DONE;
     for (enum fill_stage i = FILL_NEW; i <= FILL_NEVER; i++) {
-        if (stage_words[i] != NULL && memcmp(nonce + STAGE_OFFSET, stage_words[i], letters) == 0) {
+        if (stage_words[i] != nullptr &&
+            memcmp(nonce + STAGE_OFFSET, stage_words[i], letters) == 0) {
             opening.stage = i;
             opening.hops = hops;
         }

@@ -14,12 +14,12 @@
 #ifndef GOSSIP_OPENING_H
 #define GOSSIP_OPENING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "gossip/limits.h"
 
-enum { OPENING_FIRST_SIZE = 4, OPENING_HOPS_MAX = 16 };
+constexpr int OPENING_FIRST_SIZE = 4;
+constexpr int OPENING_HOPS_MAX = 16;
 
 /* How far a node is with getting all values for the first time: sync/progress/readiness.h. Stores
  * hold these numbers, so they must not change. */

@@ -5,7 +5,7 @@
 
 #include "gossip/format/canonical.h"
 
-enum { ARENA_ALIGNMENT = _Alignof(struct wire_arena) };
+constexpr int ARENA_ALIGNMENT = alignof(struct wire_arena);
 
 /* An arena of either size. */
 struct space {
@@ -23,7 +23,7 @@ static void *arena_alloc(void *context, size_t size)
     void *memory;
 
     if (usage->allocations == GOSSIP_ARENA_ALLOCATIONS || size > left || padding > left - size)
-        return NULL;
+        return nullptr;
     memory = space->memory + usage->used;
     usage->used += size + padding;
     usage->allocations++;
@@ -31,10 +31,8 @@ static void *arena_alloc(void *context, size_t size)
 }
 
 /* Nothing is freed singly: the next use of the arena overwrites everything. */
-static void arena_free(void *context, void *memory)
+static void arena_free(void *, void *)
 {
-    (void)context;
-    (void)memory;
 }
 
 static void *unpack(struct space space, const ProtobufCMessageDescriptor *message,
@@ -42,9 +40,9 @@ static void *unpack(struct space space, const ProtobufCMessageDescriptor *messag
 {
     ProtobufCAllocator allocator = {arena_alloc, arena_free, &space};
 
-    *space.usage = (struct wire_usage){0};
+    *space.usage = (struct wire_usage){};
     if (size == 0 || !canonical_check(message, data, size))
-        return NULL;
+        return nullptr;
     return protobuf_c_message_unpack(message, &allocator, size, data);
 }
 

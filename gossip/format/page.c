@@ -3,7 +3,10 @@
 #include <assert.h>
 #include <string.h>
 
-enum { SEQ_SIZE = 8, DOT_SIZE = GOSSIP_ID_SIZE + SEQ_SIZE, LENGTH_SIZE = 4, PACKED = 0x80 };
+constexpr int SEQ_SIZE = 8;
+constexpr int DOT_SIZE = GOSSIP_ID_SIZE + SEQ_SIZE;
+constexpr int LENGTH_SIZE = 4;
+constexpr int PACKED = 0x80;
 
 void place_make(const char *key, const uint8_t *author, uint64_t seq, struct place *ret_place)
 {

@@ -5,13 +5,11 @@
 
 #include "gossip/base/bytes.h"
 
-_Static_assert((int)PROOF_MAX <= (int)GOSSIP_RECORD_MAX, "the longest is a record");
+static_assert(PROOF_MAX <= GOSSIP_RECORD_MAX, "the longest is a record");
 
-enum {
-    BODY_MAX = PROOF_MAX - 1,
-    HALF_BODY_MAX = PROOF_HALF_MAX - 1,
-    LINKS_SIZE_MAX = PROOF_LINKS_MAX * PROOF_LINK_SIZE
-};
+constexpr int BODY_MAX = PROOF_MAX - 1;
+constexpr int HALF_BODY_MAX = PROOF_HALF_MAX - 1;
+constexpr int LINKS_SIZE_MAX = PROOF_LINKS_MAX * PROOF_LINK_SIZE;
 
 static const uint8_t no_hash[GOSSIP_HASH_SIZE];
 
@@ -118,7 +116,7 @@ bool proof_read(const struct gossip_crypto *crypto, const uint8_t *bytes, size_t
 {
     struct record_arena arena;
     struct wire_proof message;
-    struct proof proof = {0};
+    struct proof proof = {};
 
     if (size <= 1 || size > PROOF_MAX || bytes[0] != GOSSIP_SIGNED_PROOF)
         return false;
@@ -206,7 +204,7 @@ bool proof_half_read(const struct gossip_crypto *crypto, const uint8_t *bytes, s
 {
     struct record_arena arena;
     struct wire_proof_half message;
-    struct proof_half half = {0};
+    struct proof_half half = {};
 
     if (size <= 1 || size > PROOF_HALF_MAX || bytes[0] != PROOF_HALF_TYPE ||
         !wire_decode_proof_half(&arena, bytes + 1, size - 1, &message))

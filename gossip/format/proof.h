@@ -9,17 +9,18 @@
 #include "gossip/format/certificate.h"
 #include "gossip/format/event.h"
 
-enum {
-    PROOF_LINKS_MAX = GOSSIP_SEAL_EVERY, /* The next required seal is never further away. */
-    PROOF_LINK_SIZE = 4 + GOSSIP_HASH_SIZE,
+/* The next required seal is never further away. */
+constexpr int PROOF_LINKS_MAX = GOSSIP_SEAL_EVERY;
+constexpr int PROOF_LINK_SIZE = 4 + GOSSIP_HASH_SIZE;
 
-    /* The longest branch, with its header: previous, links, seal. */
-    PROOF_BRANCH_MAX = 3 + 34 + 3 + PROOF_LINKS_MAX * PROOF_LINK_SIZE + 66,
-    PROOF_MAX = 1 + 34 + 10 + 10 + 2 * PROOF_BRANCH_MAX, /* Type, key, epoch, seq, branches. */
-};
+/* The longest branch, with its header: previous, links, seal. */
+constexpr int PROOF_BRANCH_MAX = 3 + 34 + 3 + PROOF_LINKS_MAX * PROOF_LINK_SIZE + 66;
+/* Type, key, epoch, seq, branches. */
+constexpr int PROOF_MAX = 1 + 34 + 10 + 10 + 2 * PROOF_BRANCH_MAX;
 
 /* The type of half a proof. No signed record has this type. */
-enum { PROOF_HALF_TYPE = 5, PROOF_HALF_MAX = 1 + 34 + 10 + 10 + PROOF_BRANCH_MAX };
+constexpr int PROOF_HALF_TYPE = 5;
+constexpr int PROOF_HALF_MAX = 1 + 34 + 10 + 10 + PROOF_BRANCH_MAX;
 
 /* One event in a proof. */
 struct proof_link {

@@ -6,15 +6,13 @@
 #include "gossip/base/bytes.h"
 #include "gossip/format/identity.h"
 
-enum {
-    GENERATION_OFFSET = 1,
-    SIGNER_OFFSET = GENERATION_OFFSET + 4,
-    KEY_OFFSET = SIGNER_OFFSET + GOSSIP_KEY_SIZE,
-    CHECK_OFFSET = KEY_OFFSET + GOSSIP_KEY_SIZE,
-    BEFORE_OFFSET = CHECK_OFFSET + GOSSIP_HASH_SIZE,
-    BODY_SIZE = RENEWAL_SIZE - 1 - GOSSIP_SIGNATURE_SIZE,
-};
-_Static_assert(GOSSIP_CLUSTER_SECRET_SIZE == GOSSIP_HASH_SIZE, "one hash hides one secret");
+constexpr int GENERATION_OFFSET = 1;
+constexpr int SIGNER_OFFSET = GENERATION_OFFSET + 4;
+constexpr int KEY_OFFSET = SIGNER_OFFSET + GOSSIP_KEY_SIZE;
+constexpr int CHECK_OFFSET = KEY_OFFSET + GOSSIP_KEY_SIZE;
+constexpr int BEFORE_OFFSET = CHECK_OFFSET + GOSSIP_HASH_SIZE;
+constexpr int BODY_SIZE = RENEWAL_SIZE - 1 - GOSSIP_SIGNATURE_SIZE;
+static_assert(GOSSIP_CLUSTER_SECRET_SIZE == GOSSIP_HASH_SIZE, "one hash hides one secret");
 
 static void hash_secret(const struct gossip_crypto *crypto, const char *domain,
                         const uint8_t *secret, uint8_t ret_hash[GOSSIP_HASH_SIZE])

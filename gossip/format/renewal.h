@@ -7,7 +7,8 @@
 
 #include "gossip/base/crypto.h"
 
-enum { RENEWAL_SIZE = 1 + 4 + 2 * GOSSIP_KEY_SIZE + 2 * GOSSIP_HASH_SIZE + GOSSIP_SIGNATURE_SIZE };
+constexpr int RENEWAL_SIZE =
+    1 + 4 + 2 * GOSSIP_KEY_SIZE + 2 * GOSSIP_HASH_SIZE + GOSSIP_SIGNATURE_SIZE;
 
 struct renewal {
     uint32_t generation; /* 1 to GOSSIP_RENEWALS_MAX. 0 stands for the cluster's first key. */

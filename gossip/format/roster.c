@@ -22,7 +22,7 @@ void roster_clear(struct roster *roster)
 {
     free(roster->entries);
     free(roster->by_rank);
-    *roster = (struct roster){0};
+    *roster = (struct roster){};
 }
 
 void roster_set_seq(struct roster *roster, size_t rank, uint64_t seq)
@@ -59,11 +59,11 @@ int roster_read(const uint8_t *bytes, size_t size, struct roster *roster)
     struct reader reader = {bytes, size, 0, false};
     size_t capacity = size / (GOSSIP_ID_SIZE + 1) + 1;
 
-    if (roster->entries != NULL)
+    if (roster->entries != nullptr)
         return GOSSIP_ERR_FORGED;
     roster->entries = calloc(capacity, sizeof(*roster->entries));
     roster->by_rank = calloc(capacity, sizeof(*roster->by_rank));
-    if (roster->entries == NULL || roster->by_rank == NULL)
+    if (roster->entries == nullptr || roster->by_rank == nullptr)
         return GOSSIP_ERR_NOMEM;
     for (; reader.offset < size; roster->count++) {
         struct roster_entry *entry = &roster->entries[roster->count];
@@ -89,7 +89,7 @@ static bool list_add(struct list *list, uint32_t place)
             ? list->places
             : array_reserve(list->places, &list->capacity, list->count + 1, sizeof(*places));
 
-    if (places == NULL)
+    if (places == nullptr)
         return false;
     list->places = places;
     places[list->count++] = place;
@@ -100,9 +100,9 @@ static bool list_add(struct list *list, uint32_t place)
  * faster than qsort(). */
 static void list_sort(const struct roster *roster, struct list *list)
 {
-    uint8_t *is_in = list->count > roster->count / 64 ? calloc(roster->count, 1) : NULL;
+    uint8_t *is_in = list->count > roster->count / 64 ? calloc(roster->count, 1) : nullptr;
 
-    if (is_in == NULL) {
+    if (is_in == nullptr) {
         qsort(list->places, list->count, sizeof(*list->places), compare_numbers);
         return;
     }
@@ -139,12 +139,12 @@ static const struct roster_entry *read_entry(const struct roster *roster, struct
 
     if (reader->size - reader->offset <= GOSSIP_ID_SIZE ||
         (roster->filter[filter_bit(id) / 8] >> filter_bit(id) % 8 & 1) == 0)
-        return NULL;
+        return nullptr;
     entry = find_entry(roster, list, id);
     rest.offset += GOSSIP_ID_SIZE;
     *ret_seq = list->is_fixed ? read_fixed(&rest, 8) : read_varint(&rest);
-    if (entry == NULL || rest.failed)
-        return NULL;
+    if (entry == nullptr || rest.failed)
+        return nullptr;
     *reader = rest;
     return entry;
 }
@@ -158,7 +158,7 @@ static bool read_list(const struct roster *roster, struct reader *reader, struct
     struct reader rest = *reader;
     uint64_t seq;
 
-    while ((entry = read_entry(roster, &rest, list, &seq)) != NULL) {
+    while ((entry = read_entry(roster, &rest, list, &seq)) != nullptr) {
         uint32_t place = (uint32_t)(entry - roster->entries);
 
         if (list->count > 0 && place <= list->places[list->count - 1])
@@ -196,8 +196,8 @@ static void write_stretches(const struct roster *roster, struct list *list, stru
 int roster_pack(const struct roster *roster, struct page_item *item, struct writer *buffer)
 {
     struct reader reader = {item->bytes, item->size, 0, false};
-    struct writer exceptions = {0};
-    struct list list = {0};
+    struct writer exceptions = {};
+    struct list list = {};
     size_t start = 0; /* Where the bytes begin that are not written yet. */
 
     buffer->size = 0;
@@ -288,7 +288,7 @@ int roster_unpack(const struct roster *roster, struct page_item *item, struct wr
 {
     struct reader packed = {item->bytes, item->size, 0, false};
     uint8_t kind = (uint8_t)read_fixed(&packed, 1);
-    struct list list = {0};
+    struct list list = {};
     int error = GOSSIP_OK;
 
     if (item->kind != PAGE_PACKED)
@@ -296,9 +296,10 @@ int roster_unpack(const struct roster *roster, struct page_item *item, struct wr
     buffer->size = 0;
     do {
         uint64_t head = read_varint(&packed);
-        const uint8_t *bytes = head / 2 > PAGE_MAX ? NULL : read_bytes(&packed, (size_t)(head / 2));
+        const uint8_t *bytes =
+            head / 2 > PAGE_MAX ? nullptr : read_bytes(&packed, (size_t)(head / 2));
 
-        if (bytes == NULL || packed.failed || buffer->size + head / 2 > PAGE_MAX) {
+        if (bytes == nullptr || packed.failed || buffer->size + head / 2 > PAGE_MAX) {
             error = GOSSIP_ERR_FORGED;
             break;
         }
@@ -320,10 +321,10 @@ static void write_short(struct page_author author, struct writer *page)
 {
     const struct frame *frame = &author.last.frame;
     uint8_t start[8 + 3 * VARINT_MAX_SIZE];
-    struct writer body = {0};
+    struct writer body = {};
 
-    frame_write(start, frame->hlc, frame->kind, NULL, 0);
-    append_bytes(&body, start, frame_size(frame->kind, NULL, 0));
+    frame_write(start, frame->hlc, frame->kind, nullptr, 0);
+    append_bytes(&body, start, frame_size(frame->kind, nullptr, 0));
     append_bytes(&body, frame->fields, frame->fields_size);
     author.mention_count = 0;
     author.last.body = body.data;
@@ -338,28 +339,28 @@ int roster_keep_author(const struct roster *roster, struct arena *arena, struct 
     size_t count = author->mention_count;
     struct page_item item = author->item;
     struct page_item read;
-    struct writer buffer = {0};
-    int error = roster == NULL || count < ROSTER_LEAST || item.size > PAGE_MAX
+    struct writer buffer = {};
+    int error = roster == nullptr || count < ROSTER_LEAST || item.size > PAGE_MAX
                     ? GOSSIP_OK
                     : roster_pack(roster, &item, &buffer);
 
-    item.bytes = error < 0 ? NULL : arena_copy(arena, item.bytes, item.size);
+    item.bytes = error < 0 ? nullptr : arena_copy(arena, item.bytes, item.size);
     read = item;
     buffer.size = 0;
-    if (item.bytes != NULL && item.kind == PAGE_PACKED) {
+    if (item.bytes != nullptr && item.kind == PAGE_PACKED) {
         write_short(*author, &buffer);
         read.bytes =
             !buffer.failed && page_next(&(struct reader){buffer.data, buffer.size, 0, false}, &read)
                 ? arena_copy(arena, read.bytes, read.size)
-                : NULL;
+                : nullptr;
     }
     free(buffer.data);
-    if (read.bytes == NULL || !page_read_author(&read, author))
+    if (read.bytes == nullptr || !page_read_author(&read, author))
         return GOSSIP_ERR_NOMEM;
     author->item = item;
     author->mention_count = count;
     if (item.kind == PAGE_PACKED)
-        author->mentions = author->last.body = NULL;
+        author->mentions = author->last.body = nullptr;
     return (int)(item.size + buffer.size);
 }
 

@@ -11,7 +11,7 @@
 #include "gossip/base/arena.h"
 #include "gossip/format/page.h"
 
-enum { ROSTER_LEAST = 16 }; /* With fewer authors nothing is gained. */
+constexpr int ROSTER_LEAST = 16; /* With fewer authors nothing is gained. */
 
 struct roster_entry;
 

@@ -23,7 +23,7 @@ bool salvaged_read(const struct gossip_meta_record *meta, enum salvaged_kind *re
 {
     struct reader bytes = {meta->bytes, meta->size, 0, false};
 
-    if (meta->bytes == NULL || strcmp(meta->name, name) != 0)
+    if (meta->bytes == nullptr || strcmp(meta->name, name) != 0)
         return false;
     *ret_kind = (enum salvaged_kind)read_fixed(&bytes, 1);
     ret_entry->space = (uint32_t)read_fixed(&bytes, 4);

@@ -14,7 +14,8 @@ enum salvaged_kind {
     SALVAGED_LISTED,  /* The table's index has this key. The value is empty. */
 };
 
-enum { SALVAGED_KEY_MAX = 512, SALVAGED_VALUE_MAX = 65536 };
+constexpr int SALVAGED_KEY_MAX = 512;
+constexpr int SALVAGED_VALUE_MAX = 65536;
 
 /* The record is lent from bytes, a writer that can grow. false: there is no memory. */
 bool salvaged_write(enum salvaged_kind kind, const struct gossip_entry *entry, struct writer *bytes,

@@ -7,14 +7,12 @@
 #include "gossip/base/bytes.h"
 #include "gossip/base/typed.h"
 
-enum {
-    VERSION = '1',
-    VERSION_SHORT = '2',
-    PREFIX_SIZE = 2, /* The kind and the version. */
-    CLUSTER_SIZE = 4,
-    CHECK_SIZE = 4,
-    ENTRY_MAX = TOKEN_ID_SIZE + TOKEN_HEAD_SIZE + VARINT_MAX_SIZE,
-};
+constexpr int VERSION = '1';
+constexpr int VERSION_SHORT = '2';
+constexpr int PREFIX_SIZE = 2; /* The kind and the version. */
+constexpr int CLUSTER_SIZE = 4;
+constexpr int CHECK_SIZE = 4;
+constexpr int ENTRY_MAX = TOKEN_ID_SIZE + TOKEN_HEAD_SIZE + VARINT_MAX_SIZE;
 
 /* CRC-32 (ISO 3309), half a byte at a time. Finds typing errors. */
 static uint32_t check_of(char version, const uint8_t *data, size_t size)
@@ -107,8 +105,8 @@ char *token_encode_short(const uint8_t cluster[GOSSIP_KEY_SIZE], const struct to
     char *text = malloc(token_room(room));
     struct writer writer = {.capacity = bytes_room(room)};
 
-    if (text == NULL)
-        return NULL;
+    if (text == nullptr)
+        return nullptr;
     writer.data = (uint8_t *)text + text_room(room);
     write_bytes(&writer, cluster, CLUSTER_SIZE);
     write_bytes(&writer, token->hash, TOKEN_HASH_SIZE);
@@ -124,7 +122,7 @@ char *token_encode(enum token_kind kind, const uint8_t cluster[GOSSIP_KEY_SIZE],
 {
     char *text = malloc(token_room(count));
 
-    if (text != NULL)
+    if (text != nullptr)
         token_encode_into(kind, cluster, entries, count, text);
     return text;
 }
@@ -205,7 +203,7 @@ int token_decode(enum token_kind kind, const uint8_t cluster[GOSSIP_KEY_SIZE], c
                  struct token *ret_token, enum token_fault *ret_fault)
 {
     enum token_fault fault = TOKEN_SOUND;
-    struct token token = {0};
+    struct token token = {};
     struct typed typed;
     size_t length;
     uint8_t *room;
@@ -217,12 +215,12 @@ int token_decode(enum token_kind kind, const uint8_t cluster[GOSSIP_KEY_SIZE], c
         length = 0;
     room = malloc(length + 1);
     token.entries = calloc(length / TOKEN_ID_SIZE + 1, sizeof(*token.entries));
-    if (room == NULL || token.entries == NULL)
+    if (room == nullptr || token.entries == nullptr)
         error = GOSSIP_ERR_NOMEM;
     else
         fault = read_text(kind, cluster, text, length, room, &token);
     free(room);
-    if (ret_fault != NULL)
+    if (ret_fault != nullptr)
         *ret_fault = fault;
     if (fault == TOKEN_NEWER || fault == TOKEN_OTHER_CLUSTER)
         error = GOSSIP_ERR_FOREIGN;
@@ -238,7 +236,7 @@ int token_decode(enum token_kind kind, const uint8_t cluster[GOSSIP_KEY_SIZE], c
 void token_clear(struct token *token)
 {
     free(token->entries);
-    *token = (struct token){0};
+    *token = (struct token){};
 }
 
 int token_copy(const struct token *token, struct token *ret_copy)
@@ -285,7 +283,7 @@ const struct token_entry *token_find(const struct token *token, const uint8_t id
         else
             high = middle;
     }
-    return NULL;
+    return nullptr;
 }
 
 bool token_entry_fits(const struct token_entry *entry, const uint8_t hash[GOSSIP_HASH_SIZE])

@@ -7,7 +7,9 @@
 
 #include "gossip/gossip.h"
 
-enum { TOKEN_ID_SIZE = 8, TOKEN_HEAD_SIZE = 4, TOKEN_HASH_SIZE = 16 };
+constexpr int TOKEN_ID_SIZE = 8;
+constexpr int TOKEN_HEAD_SIZE = 4;
+constexpr int TOKEN_HASH_SIZE = 16;
 
 /* The first letter of a token. */
 enum token_kind {

@@ -7,11 +7,9 @@
 #include "gossip/format/packing.h"
 #include "wire.pb-c.h"
 
-enum {
-    LINK_SIZE = WIRE_LINK_SIZE,
-    LINKS_MAX = GOSSIP_SEAL_EVERY,            /* The next required seal is never further away. */
-    ADDRESS_ENTRY_SIZE = GOSSIP_ID_SIZE + 18, /* Node id, address 16, port 2. */
-};
+constexpr int LINK_SIZE = WIRE_LINK_SIZE;
+constexpr int LINKS_MAX = GOSSIP_SEAL_EVERY; /* The next required seal is never further away. */
+constexpr int ADDRESS_ENTRY_SIZE = GOSSIP_ID_SIZE + 18; /* Node id, address 16, port 2. */
 
 /* Empty fields point here, since NULL means an absent field. */
 static const uint8_t nothing[1];
@@ -29,7 +27,7 @@ static bool take_fixed(const ProtobufCBinaryData *field, size_t size, const uint
 static bool take_optional_fixed(protobuf_c_boolean present, const ProtobufCBinaryData *field,
                                 size_t size, const uint8_t **ret_data)
 {
-    *ret_data = NULL;
+    *ret_data = nullptr;
     return !present || take_fixed(field, size, ret_data);
 }
 
@@ -41,7 +39,7 @@ static struct wire_bytes take_bytes(const ProtobufCBinaryData *field)
 static struct wire_bytes take_optional_bytes(protobuf_c_boolean present,
                                              const ProtobufCBinaryData *field)
 {
-    return present ? take_bytes(field) : (struct wire_bytes){NULL, 0};
+    return present ? take_bytes(field) : (struct wire_bytes){nullptr, 0};
 }
 
 /* protobuf-c wants a pointer to non-const bytes, but does not change them when it packs. */
@@ -52,13 +50,13 @@ static ProtobufCBinaryData give(const uint8_t *data, size_t size)
 
 static ProtobufCBinaryData give_fixed(const uint8_t *data, size_t size)
 {
-    assert(data != NULL);
+    assert(data != nullptr);
     return give(data, size);
 }
 
 static ProtobufCBinaryData give_bytes(const struct wire_bytes *bytes)
 {
-    assert(bytes->data != NULL || bytes->size == 0);
+    assert(bytes->data != nullptr || bytes->size == 0);
     return give(bytes->data, bytes->size);
 }
 
@@ -95,10 +93,10 @@ static bool run_part_is_valid(const struct wire_run_part *run)
 {
     return is_range(run->first, run->last) &&
            is_slice(run->size, GOSSIP_RUN_SIZE_MAX, run->offset, &run->data) &&
-           (run->previous != NULL) == (run->offset == 0) &&
-           ((run->seal == NULL && run->link == NULL) ||
+           (run->previous != nullptr) == (run->offset == 0) &&
+           ((run->seal == nullptr && run->link == nullptr) ||
             run->offset + run->data.size == run->size) &&
-           (run->seal == NULL || run->link == NULL);
+           (run->seal == nullptr || run->link == nullptr);
 }
 
 static bool record_part_is_valid(const struct wire_record_part *record)
@@ -136,7 +134,7 @@ static bool hashes_are_valid(const struct wire_hashes *hashes)
     return hashes->have <= GOSSIP_COUNTER_MAX &&
            hashes->entries.size <= GOSSIP_HASHES_MAX * WIRE_HASHES_ENTRY_SIZE &&
            is_multiple(&hashes->entries, WIRE_HASHES_ENTRY_SIZE) &&
-           (hashes->boot.data == NULL || hashes->boot.size > 1 + GOSSIP_SIGNATURE_SIZE);
+           (hashes->boot.data == nullptr || hashes->boot.size > 1 + GOSSIP_SIGNATURE_SIZE);
 }
 
 static bool spread_is_valid(const struct wire_spread *spread)
@@ -145,14 +143,14 @@ static bool spread_is_valid(const struct wire_spread *spread)
            is_multiple(&spread->misses, GOSSIP_ID_SIZE) &&
            spread->hears.size <= GOSSIP_SPREAD_IDS * GOSSIP_ID_SIZE &&
            spread->misses.size <= GOSSIP_SPREAD_IDS * GOSSIP_ID_SIZE &&
-           (spread->hears.data == NULL || spread->misses.data == NULL);
+           (spread->hears.data == nullptr || spread->misses.data == nullptr);
 }
 
 static bool tree_is_valid(const struct wire_tree *tree)
 {
-    return (tree->ranges.data == NULL) == (tree->ranges.size == 0) &&
-           (tree->authors.data == NULL) == (tree->authors.size == 0) &&
-           (tree->ranges.data != NULL || tree->authors.data != NULL);
+    return (tree->ranges.data == nullptr) == (tree->ranges.size == 0) &&
+           (tree->authors.data == nullptr) == (tree->authors.size == 0) &&
+           (tree->ranges.data != nullptr || tree->authors.data != nullptr);
 }
 
 /* The first generation is not written, and a record has an issuer or a generation. */
@@ -175,7 +173,7 @@ static bool eviction_is_valid(const struct wire_eviction *eviction)
             memcmp(eviction->last[i - 1].epoch, eviction->last[i].epoch, GOSSIP_EPOCH_SIZE) >= 0)
             return false;
     }
-    return eviction->span == NULL ||
+    return eviction->span == nullptr ||
            (eviction->last_count > 0 &&
             memcmp(eviction->span, eviction->last[0].epoch, GOSSIP_EPOCH_SIZE) <= 0 &&
             memcmp(eviction->last[eviction->last_count - 1].epoch,
@@ -200,7 +198,7 @@ bool wire_decode_hello(struct wire_arena *arena, const uint8_t *data, size_t siz
         message_unpack(arena, &gossip__wire__hello__descriptor, data, size);
     struct wire_hello hello;
 
-    if (message == NULL)
+    if (message == nullptr)
         return false;
     hello = (struct wire_hello){
         .certificate = take_bytes(&message->certificate),
@@ -223,14 +221,14 @@ size_t wire_encode_hello(const struct wire_hello *hello, uint8_t *buffer, size_t
     Gossip__Wire__Hello message = GOSSIP__WIRE__HELLO__INIT;
 
     message.certificate = give_bytes(&hello->certificate);
-    message.has_issuer = hello->issuer.data != NULL;
+    message.has_issuer = hello->issuer.data != nullptr;
     message.issuer = give_bytes(&hello->issuer);
     message.boot_count = hello->boot_count;
     message.boot_id = hello->boot_id;
     message.nonce = give_fixed(hello->nonce, GOSSIP_NONCE_SIZE);
-    message.has_echo = hello->echo != NULL;
+    message.has_echo = hello->echo != nullptr;
     message.echo = give(hello->echo, GOSSIP_NONCE_SIZE);
-    message.has_token = hello->token != NULL;
+    message.has_token = hello->token != nullptr;
     message.token = give(hello->token, GOSSIP_TOKEN_SIZE);
     message.has_counter = hello->has_counter;
     message.counter = hello->counter;
@@ -257,7 +255,7 @@ bool wire_decode_digest(struct wire_arena *arena, const uint8_t *data, size_t si
     const Gossip__Wire__RecordList *records;
     struct wire_digest digest;
 
-    if (message == NULL)
+    if (message == nullptr)
         return false;
     authors = message->authors;
     records = message->records;
@@ -267,11 +265,11 @@ bool wire_decode_digest(struct wire_arena *arena, const uint8_t *data, size_t si
         !take_fixed(&message->records_root, GOSSIP_SHORT_HASH_SIZE, &digest.records_root) ||
         !take_optional_fixed(message->has_token, &message->token, GOSSIP_TOKEN_SIZE, &digest.token))
         return false;
-    if (authors != NULL && !take_list(authors->has_first, &authors->first, authors->has_last,
-                                      &authors->last, &authors->entries, &digest.authors))
+    if (authors != nullptr && !take_list(authors->has_first, &authors->first, authors->has_last,
+                                         &authors->last, &authors->entries, &digest.authors))
         return false;
-    if (records != NULL && !take_list(records->has_first, &records->first, records->has_last,
-                                      &records->last, &records->ids, &digest.records))
+    if (records != nullptr && !take_list(records->has_first, &records->first, records->has_last,
+                                         &records->last, &records->ids, &digest.records))
         return false;
     if (!digest_is_valid(&digest))
         return false;
@@ -290,20 +288,20 @@ size_t wire_encode_digest(const struct wire_digest *digest, uint8_t *buffer, siz
     message.step = digest->step;
     message.root = give_fixed(digest->root, 16);
     message.records_root = give_fixed(digest->records_root, GOSSIP_SHORT_HASH_SIZE);
-    message.has_token = digest->token != NULL;
+    message.has_token = digest->token != nullptr;
     message.token = give(digest->token, GOSSIP_TOKEN_SIZE);
     if (digest->authors.present) {
-        authors.has_first = digest->authors.first != NULL;
+        authors.has_first = digest->authors.first != nullptr;
         authors.first = give(digest->authors.first, GOSSIP_ID_SIZE);
-        authors.has_last = digest->authors.last != NULL;
+        authors.has_last = digest->authors.last != nullptr;
         authors.last = give(digest->authors.last, GOSSIP_ID_SIZE);
         authors.entries = give_bytes(&digest->authors.entries);
         message.authors = &authors;
     }
     if (digest->records.present) {
-        records.has_first = digest->records.first != NULL;
+        records.has_first = digest->records.first != nullptr;
         records.first = give(digest->records.first, GOSSIP_ID_SIZE);
-        records.has_last = digest->records.last != NULL;
+        records.has_last = digest->records.last != nullptr;
         records.last = give(digest->records.last, GOSSIP_ID_SIZE);
         records.ids = give_bytes(&digest->records.entries);
         message.records = &records;
@@ -331,7 +329,7 @@ bool wire_decode_pull(struct wire_arena *arena, const uint8_t *data, size_t size
         message_unpack(arena, &gossip__wire__pull__descriptor, data, size);
     struct wire_pull pull;
 
-    if (message == NULL || message->n_wants > GOSSIP_WANTS_MAX)
+    if (message == nullptr || message->n_wants > GOSSIP_WANTS_MAX)
         return false;
     pull = (struct wire_pull){
         .request = message->request,
@@ -388,7 +386,7 @@ size_t wire_encode_pull(const struct wire_pull *pull, uint8_t *buffer, size_t ca
         give_want(&pull->wants[i], &rooms[i]);
         wants[i] = &rooms[i].message;
     }
-    message.has_records = pull->records.data != NULL;
+    message.has_records = pull->records.data != nullptr;
     message.records = give_bytes(&pull->records);
     return message_pack(&message.base, buffer, capacity);
 }
@@ -410,14 +408,14 @@ static bool take_run(const Gossip__Wire__RunPart *message, struct wire_run_part 
     ret_run->size = message->size;
     ret_run->offset = message->offset;
     ret_run->data = take_bytes(&message->data);
-    ret_run->has_introduction = message->introduction != NULL;
+    ret_run->has_introduction = message->introduction != nullptr;
     return take_fixed(&message->author, GOSSIP_ID_SIZE, &ret_run->author) &&
            take_optional_fixed(message->has_previous, &message->previous, GOSSIP_HASH_SIZE,
                                &ret_run->previous) &&
            take_optional_fixed(message->has_seal, &message->seal, GOSSIP_SIGNATURE_SIZE,
                                &ret_run->seal) &&
            take_optional_fixed(message->has_link, &message->link, WIRE_LINK_SIZE, &ret_run->link) &&
-           (message->introduction == NULL ||
+           (message->introduction == nullptr ||
             take_introduction(message->introduction, &ret_run->introduction));
 }
 
@@ -438,7 +436,7 @@ bool wire_decode_part(struct wire_arena *arena, const uint8_t *data, size_t size
         message_unpack(arena, &gossip__wire__part__descriptor, data, size);
     struct wire_part part;
 
-    if (message == NULL || message->has_index != message->has_request ||
+    if (message == nullptr || message->has_index != message->has_request ||
         message->has_count != message->has_request)
         return false;
     /* false is written by leaving the field out. So each message has only one form. */
@@ -450,11 +448,11 @@ bool wire_decode_part(struct wire_arena *arena, const uint8_t *data, size_t size
         .index = message->index,
         .count = message->count,
         .more = message->more,
-        .has_introduction = message->introduction != NULL,
+        .has_introduction = message->introduction != nullptr,
     };
-    if ((message->run != NULL && !take_run(message->run, &part.run)) ||
-        (message->record != NULL && !take_record(message->record, &part.record)) ||
-        (message->introduction != NULL &&
+    if ((message->run != nullptr && !take_run(message->run, &part.run)) ||
+        (message->record != nullptr && !take_record(message->record, &part.record)) ||
+        (message->introduction != nullptr &&
          !take_introduction(message->introduction, &part.introduction)) ||
         !part_is_valid(&part))
         return false;
@@ -468,7 +466,7 @@ static void give_introduction(const struct wire_introduction *introduction,
     message->key = give_fixed(introduction->key, GOSSIP_KEY_SIZE);
     message->epoch = give_fixed(introduction->epoch, GOSSIP_EPOCH_SIZE);
     message->certificate = give_bytes(&introduction->certificate);
-    message->has_issuer = introduction->issuer.data != NULL;
+    message->has_issuer = introduction->issuer.data != nullptr;
     message->issuer = give_bytes(&introduction->issuer);
 }
 
@@ -479,12 +477,12 @@ static void give_run(const struct wire_run_part *run, Gossip__Wire__RunPart *mes
     message->last = run->last;
     message->size = run->size;
     message->offset = run->offset;
-    message->has_previous = run->previous != NULL;
+    message->has_previous = run->previous != nullptr;
     message->previous = give(run->previous, GOSSIP_HASH_SIZE);
     message->data = give_bytes(&run->data);
-    message->has_seal = run->seal != NULL;
+    message->has_seal = run->seal != nullptr;
     message->seal = give(run->seal, GOSSIP_SIGNATURE_SIZE);
-    message->has_link = run->link != NULL;
+    message->has_link = run->link != nullptr;
     message->link = give(run->link, WIRE_LINK_SIZE);
 }
 
@@ -530,7 +528,7 @@ bool wire_decode_addresses(struct wire_arena *arena, const uint8_t *data, size_t
         message_unpack(arena, &gossip__wire__addresses__descriptor, data, size);
     struct wire_addresses addresses;
 
-    if (message == NULL)
+    if (message == nullptr)
         return false;
     addresses = (struct wire_addresses){
         .ask = take_optional_bytes(message->has_ask, &message->ask),
@@ -548,9 +546,9 @@ size_t wire_encode_addresses(const struct wire_addresses *addresses, uint8_t *bu
     Gossip__Wire__Addresses message = GOSSIP__WIRE__ADDRESSES__INIT;
 
     assert(addresses_are_valid(addresses));
-    message.has_ask = addresses->ask.data != NULL;
+    message.has_ask = addresses->ask.data != nullptr;
     message.ask = give_bytes(&addresses->ask);
-    message.has_entries = addresses->entries.data != NULL;
+    message.has_entries = addresses->entries.data != nullptr;
     message.entries = give_bytes(&addresses->entries);
     return message_pack(&message.base, buffer, capacity);
 }
@@ -562,7 +560,7 @@ bool wire_decode_hashes_ask(struct wire_arena *arena, const uint8_t *data, size_
         message_unpack(arena, &gossip__wire__hashes_ask__descriptor, data, size);
     struct wire_hashes_ask ask;
 
-    if (message == NULL)
+    if (message == nullptr)
         return false;
     /* The same as in wire_decode_part(). */
     if (message->has_branch && !message->branch)
@@ -592,7 +590,7 @@ bool wire_decode_hashes(struct wire_arena *arena, const uint8_t *data, size_t si
         message_unpack(arena, &gossip__wire__hashes__descriptor, data, size);
     struct wire_hashes hashes;
 
-    if (message == NULL)
+    if (message == nullptr)
         return false;
     hashes = (struct wire_hashes){
         .have = message->have,
@@ -613,7 +611,7 @@ size_t wire_encode_hashes(const struct wire_hashes *hashes, uint8_t *buffer, siz
     message.author = give_fixed(hashes->author, GOSSIP_ID_SIZE);
     message.have = hashes->have;
     message.entries = give_bytes(&hashes->entries);
-    message.has_boot = hashes->boot.data != NULL;
+    message.has_boot = hashes->boot.data != nullptr;
     message.boot = give_bytes(&hashes->boot);
     return message_pack(&message.base, buffer, capacity);
 }
@@ -625,7 +623,7 @@ bool wire_decode_spread(struct wire_arena *arena, const uint8_t *data, size_t si
         message_unpack(arena, &gossip__wire__spread__descriptor, data, size);
     struct wire_spread spread;
 
-    if (message == NULL)
+    if (message == nullptr)
         return false;
     spread = (struct wire_spread){
         .hears = take_optional_bytes(message->has_hears, &message->hears),
@@ -643,11 +641,11 @@ size_t wire_encode_spread(const struct wire_spread *spread, uint8_t *buffer, siz
     Gossip__Wire__Spread message = GOSSIP__WIRE__SPREAD__INIT;
 
     assert(spread_is_valid(spread));
-    message.has_hears = spread->hears.data != NULL;
+    message.has_hears = spread->hears.data != nullptr;
     message.hears = give_bytes(&spread->hears);
-    message.has_misses = spread->misses.data != NULL;
+    message.has_misses = spread->misses.data != nullptr;
     message.misses = give_bytes(&spread->misses);
-    message.has_prune = spread->prune != NULL;
+    message.has_prune = spread->prune != nullptr;
     message.prune = give(spread->prune, GOSSIP_ID_SIZE);
     return message_pack(&message.base, buffer, capacity);
 }
@@ -659,7 +657,7 @@ bool wire_decode_tree(struct wire_arena *arena, const uint8_t *data, size_t size
         message_unpack(arena, &gossip__wire__tree__descriptor, data, size);
     struct wire_tree tree;
 
-    if (message == NULL)
+    if (message == nullptr)
         return false;
     tree = (struct wire_tree){
         .ranges = take_optional_bytes(message->has_ranges, &message->ranges),
@@ -677,9 +675,9 @@ size_t wire_encode_tree(const struct wire_tree *tree, uint8_t *buffer, size_t ca
 
     assert(tree_is_valid(tree));
     message.exchange = give_fixed(tree->exchange, GOSSIP_NONCE_SIZE);
-    message.has_ranges = tree->ranges.data != NULL;
+    message.has_ranges = tree->ranges.data != nullptr;
     message.ranges = give_bytes(&tree->ranges);
-    message.has_authors = tree->authors.data != NULL;
+    message.has_authors = tree->authors.data != nullptr;
     message.authors = give_bytes(&tree->authors);
     return message_pack(&message.base, buffer, capacity);
 }
@@ -691,7 +689,7 @@ bool wire_decode_certificate(struct record_arena *arena, const uint8_t *data, si
         record_unpack(arena, &gossip__wire__certificate__descriptor, data, size);
     struct wire_certificate certificate;
 
-    if (message == NULL)
+    if (message == nullptr)
         return false;
     certificate = (struct wire_certificate){
         .name = take_bytes(&message->name),
@@ -719,7 +717,7 @@ size_t wire_encode_certificate(const struct wire_certificate *certificate, uint8
     message.key = give_fixed(certificate->key, GOSSIP_KEY_SIZE);
     message.name = give_bytes(&certificate->name);
     message.rights = certificate->rights;
-    message.has_issuer = certificate->issuer != NULL;
+    message.has_issuer = certificate->issuer != nullptr;
     message.issuer = give(certificate->issuer, GOSSIP_KEY_SIZE);
     message.has_generation = certificate->generation != 0;
     message.generation = certificate->generation;
@@ -735,7 +733,7 @@ bool wire_decode_eviction(struct record_arena *arena, const uint8_t *data, size_
         record_unpack(arena, &gossip__wire__eviction__descriptor, data, size);
     struct wire_eviction eviction;
 
-    if (message == NULL || message->n_last > GOSSIP_EVICTION_EPOCHS_MAX)
+    if (message == nullptr || message->n_last > GOSSIP_EVICTION_EPOCHS_MAX)
         return false;
     eviction =
         (struct wire_eviction){.last_count = message->n_last, .generation = message->generation};
@@ -775,11 +773,11 @@ size_t wire_encode_eviction(const struct wire_eviction *eviction, uint8_t *buffe
         events[i].hash = give_fixed(eviction->last[i].hash, GOSSIP_HASH_SIZE);
         last[i] = &events[i];
     }
-    message.has_issuer = eviction->issuer != NULL;
+    message.has_issuer = eviction->issuer != nullptr;
     message.issuer = give(eviction->issuer, GOSSIP_KEY_SIZE);
     message.has_generation = eviction->generation != 0;
     message.generation = eviction->generation;
-    message.has_span = eviction->span != NULL;
+    message.has_span = eviction->span != nullptr;
     message.span = give(eviction->span, 2 * GOSSIP_EPOCH_SIZE);
     return message_pack(&message.base, buffer, capacity);
 }
@@ -798,7 +796,7 @@ bool wire_decode_proof(struct record_arena *arena, const uint8_t *data, size_t s
         record_unpack(arena, &gossip__wire__proof__descriptor, data, size);
     struct wire_proof proof;
 
-    if (message == NULL)
+    if (message == nullptr)
         return false;
     proof = (struct wire_proof){.seq = message->seq};
     if (!take_fixed(&message->key, GOSSIP_KEY_SIZE, &proof.key) ||
@@ -841,7 +839,7 @@ bool wire_decode_proof_half(struct record_arena *arena, const uint8_t *data, siz
         record_unpack(arena, &gossip__wire__proof_half__descriptor, data, size);
     struct wire_proof_half half;
 
-    if (message == NULL)
+    if (message == nullptr)
         return false;
     half = (struct wire_proof_half){.seq = message->seq};
     if (!take_fixed(&message->key, GOSSIP_KEY_SIZE, &half.key) ||

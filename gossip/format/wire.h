@@ -12,7 +12,6 @@
 
 #include "gossip/limits.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -23,25 +22,24 @@ struct wire_usage {
 
 /* Has room for any message, and is too large for the stack. */
 struct wire_arena {
-    _Alignas(16) uint8_t memory[GOSSIP_ARENA_SIZE];
+    alignas(16) uint8_t memory[GOSSIP_ARENA_SIZE];
     struct wire_usage usage;
 };
 
 /* Has room for any valid signed record, and fits on the stack. An eviction with the most epochs
  * needs the most. */
 struct record_arena {
-    _Alignas(16) uint8_t memory[12288];
+    alignas(16) uint8_t memory[12288];
     struct wire_usage usage;
 };
 
-enum {
-    WIRE_LINK_SIZE = 4 + GOSSIP_HASH_SIZE,         /* Body size and inner hash of an event. */
-    WIRE_HASHES_ENTRY_SIZE = 8 + GOSSIP_HASH_SIZE, /* seq and hash of an event. */
-};
+constexpr int WIRE_LINK_SIZE = 4 + GOSSIP_HASH_SIZE; /* Body size and inner hash of an event. */
+constexpr int WIRE_HASHES_ENTRY_SIZE = 8 + GOSSIP_HASH_SIZE; /* seq and hash of an event. */
 
 /* In a pull, a record id whose bytes from this one on are zero asks for the records from there on.
  */
-enum { RECORDS_FROM_SIZE = 8, RECORDS_FROM_MAX = 2048 };
+constexpr int RECORDS_FROM_SIZE = 8;
+constexpr int RECORDS_FROM_MAX = 2048;
 
 struct wire_bytes {
     const uint8_t *data; /* NULL: the field is absent. */

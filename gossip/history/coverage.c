@@ -6,7 +6,7 @@
 
 bool coverage_by(const struct certificate *certificate, const struct frame *frame)
 {
-    const uint8_t *key = NULL;
+    const uint8_t *key = nullptr;
     size_t size = 0;
 
     if (!certificate->limit.is_set)
@@ -36,7 +36,7 @@ bool coverage_by_any(const struct gossip_node *node, const uint8_t *key, const s
     if (memcmp(known->key, key, GOSSIP_KEY_SIZE) == 0 && coverage_by(known, frame))
         return true;
     for (size_t i = 0; (record = records_next_about(&node->records, GOSSIP_SIGNED_CERTIFICATE, key,
-                                                    &i)) != NULL;) {
+                                                    &i)) != nullptr;) {
         if (record_certificate(node->crypto, record, &other) &&
             memcmp(other.key, key, GOSSIP_KEY_SIZE) == 0 && coverage_by(&other, frame))
             return true;
@@ -47,14 +47,14 @@ bool coverage_by_any(const struct gossip_node *node, const uint8_t *key, const s
 bool coverage_may_write(const struct gossip_node *node, const char *key)
 {
     return MUSEUM(EXPIRE_ANY) ||
-           limit_allows(&node->identity->certificate.limit, key, key == NULL ? 0 : strlen(key));
+           limit_allows(&node->identity->certificate.limit, key, key == nullptr ? 0 : strlen(key));
 }
 
 void coverage_note(struct gossip_node *node, struct peer *peer,
                    const struct certificate *certificate)
 {
     node->standing.knows_limited |= certificate->limit.is_set;
-    if (peer != NULL) {
+    if (peer != nullptr) {
         peer->has_unlimited |= !certificate->limit.is_set;
         if (!peer->has_overstepped)
             return;

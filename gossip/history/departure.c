@@ -10,7 +10,8 @@
 /* The meta record's name: "left " and the author's id in hex. Its value is the id and the seq. */
 static const char prefix[] = "left ";
 
-enum { NAME_SIZE = sizeof(prefix) + 2 * GOSSIP_ID_SIZE, VALUE_SIZE = GOSSIP_ID_SIZE + 8 };
+constexpr int NAME_SIZE = sizeof(prefix) + 2 * GOSSIP_ID_SIZE;
+constexpr int VALUE_SIZE = GOSSIP_ID_SIZE + 8;
 
 uint32_t departure_find(const struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE])
 {
@@ -115,17 +116,19 @@ struct gossip_dot departure_own(const struct gossip_node *node)
 
 bool departure_is_in(const struct gossip_meta_record *meta)
 {
-    return strncmp(meta->name, prefix, sizeof(prefix) - 1) == 0 && meta->bytes != NULL &&
+    return strncmp(meta->name, prefix, sizeof(prefix) - 1) == 0 && meta->bytes != nullptr &&
            meta->size == VALUE_SIZE;
 }
 
 void departure_load(struct gossip_node *node, const struct gossip_meta_record *meta)
 {
-    struct author *author = departure_is_in(meta) ? authors_get(&node->authors, meta->bytes) : NULL;
-    uint64_t seq = author == NULL ? 0 : get_fixed(meta->bytes + GOSSIP_ID_SIZE, 8);
+    struct author *author =
+        departure_is_in(meta) ? authors_get(&node->authors, meta->bytes) : nullptr;
+    uint64_t seq = author == nullptr ? 0 : get_fixed(meta->bytes + GOSSIP_ID_SIZE, 8);
 
-    if (author == NULL || (seq != author->stored.have &&
-                           memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) != 0))
+    if (author == nullptr ||
+        (seq != author->stored.have &&
+         memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) != 0))
         return;
     author->told_left = seq == author->stored.have ? 0 : seq;
     author->has_left = true;

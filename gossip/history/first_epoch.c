@@ -65,14 +65,14 @@ static int look(void *context, const struct gossip_record *record)
  * the other epoch in its first event. */
 static const char prefix[] = "epoch ";
 
-enum { NAME_SIZE = sizeof(prefix) + 2 * GOSSIP_ID_SIZE };
+constexpr int NAME_SIZE = sizeof(prefix) + 2 * GOSSIP_ID_SIZE;
 
 bool first_epoch_read(const struct gossip_meta_record *meta, const uint8_t id[GOSSIP_ID_SIZE],
                       enum epoch_place *ret_place)
 {
     char name[NAME_SIZE];
 
-    if (strncmp(meta->name, prefix, sizeof(prefix) - 1) != 0 || meta->bytes != NULL)
+    if (strncmp(meta->name, prefix, sizeof(prefix) - 1) != 0 || meta->bytes != nullptr)
         return false;
     hex_write_after(prefix, id, GOSSIP_ID_SIZE, name);
     if (strcmp(meta->name, name) != 0)
@@ -119,7 +119,7 @@ bool first_epoch_is(struct gossip_node *node, uint32_t number)
 
     if (author->stored.have == 0)
         return false;
-    if (author->base != NULL)
+    if (author->base != nullptr)
         return author->base->is_first_epoch;
     if (author->epoch_place != EPOCH_UNKNOWN)
         return author->epoch_place == EPOCH_FIRST;

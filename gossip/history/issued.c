@@ -8,7 +8,7 @@
 #include "gossip/values/kept.h"
 
 /* An insertion moves the hashes of one block, and a lookup searches each block. */
-enum { BLOCK = 16384 };
+constexpr int BLOCK = 16384;
 
 uint64_t issued_weight(const struct frame *frame)
 {
@@ -55,7 +55,8 @@ bool issued_has(const struct issued *issued, const uint8_t *hash)
     for (size_t first = 0; first < issued->count; first += BLOCK) {
         size_t count = issued->count - first < BLOCK ? issued->count - first : BLOCK;
 
-        if (bsearch(hash, issued->hashes + first, count, LISTED_HASH_SIZE, compare_hashes) != NULL)
+        if (bsearch(hash, issued->hashes + first, count, LISTED_HASH_SIZE, compare_hashes) !=
+            nullptr)
             return true;
     }
     return false;
@@ -64,7 +65,7 @@ bool issued_has(const struct issued *issued, const uint8_t *hash)
 void issued_clear(struct issued *issued)
 {
     free(issued->hashes);
-    *issued = (struct issued){0};
+    *issued = (struct issued){};
 }
 
 static int add(struct issued *issued, const uint8_t *hash)
@@ -75,7 +76,7 @@ static int add(struct issued *issued, const uint8_t *hash)
     if (issued_has(issued, hash))
         return GOSSIP_OK;
     hashes = array_reserve(issued->hashes, &issued->capacity, issued->count + 1, LISTED_HASH_SIZE);
-    if (hashes == NULL)
+    if (hashes == nullptr)
         return GOSSIP_ERR_NOMEM;
     issued->hashes = hashes;
     place += array_place(issued->hashes + place, issued->count - place, LISTED_HASH_SIZE, hash,
@@ -100,7 +101,7 @@ int issued_note_branch(struct reissue *reissue, const struct known_branch *branc
     }
     known = array_reserve(reissue->branches, &reissue->branch_capacity, reissue->branch_count + 1,
                           sizeof(*known));
-    if (known == NULL)
+    if (known == nullptr)
         return GOSSIP_ERR_NOMEM;
     reissue->branches = known;
     known[reissue->branch_count++] = *branch;
@@ -153,7 +154,7 @@ static int note(struct gossip_node *node, struct issued *issued, struct gossip_d
     if (!copy_list_read(frame, &list))
         return GOSSIP_OK;
     if (is_own && dot.author == node->self)
-        node->reissue.unlisted = (struct unlisted){0};
+        node->reissue.unlisted = (struct unlisted){};
     for (size_t i = 0; i < list.count && error >= 0; i++) {
         if (!author_is_contested(author, list.copies[i].seq))
             error = add(issued, list.copies[i].original);
@@ -166,7 +167,7 @@ static int note(struct gossip_node *node, struct issued *issued, struct gossip_d
 uint64_t issued_slice(const struct gossip_node *node)
 {
     /* Without a network nobody waits for the node, and no timer would go on with the search. */
-    return node->options.transport == NULL ? UINT64_MAX : (uint64_t)2048 * WEIGHT_OF_PROOF;
+    return node->options.transport == nullptr ? UINT64_MAX : (uint64_t)2048 * WEIGHT_OF_PROOF;
 }
 
 bool issued_spend(uint64_t *left, const struct frame *frame)
@@ -185,7 +186,7 @@ uint64_t issued_version(const struct gossip_node *node)
 static int read_kept(struct gossip_node *node, const uint8_t *key, struct issued *issued,
                      struct gossip_dot *last, uint64_t *left)
 {
-    struct kept_event kept = {0};
+    struct kept_event kept = {};
     int result = GOSSIP_OK;
 
     if (last->seq > 0)
@@ -209,7 +210,7 @@ int issued_find_kept(struct gossip_node *node, const uint8_t key[GOSSIP_KEY_SIZE
                      struct issued *issued)
 {
     issued->count = 0;
-    return read_kept(node, key, issued, &(struct gossip_dot){0}, &(uint64_t){UINT64_MAX});
+    return read_kept(node, key, issued, &(struct gossip_dot){}, &(uint64_t){UINT64_MAX});
 }
 
 static int note_stored(void *context, const struct gossip_record *record)
@@ -238,7 +239,7 @@ int issued_find_own(struct gossip_node *node)
     if (!search->is_open || search->version != issued_version(node)) {
         gossip_vclock_clear(&search->read);
         *search = (struct copy_search){.version = issued_version(node)};
-        reissue->unlisted = (struct unlisted){0};
+        reissue->unlisted = (struct unlisted){};
         issued_clear(&reissue->issued);
     }
     /* The search must be faster than the node's own writers, or it would never end. */

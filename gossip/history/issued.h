@@ -9,7 +9,7 @@
 
 /* Copies or originals that take fewer bytes than this are not worth listing or removing: their
  * author alone takes more room. */
-enum { ISSUED_WEIGHT_LEAST = 4096 };
+constexpr int ISSUED_WEIGHT_LEAST = 4096;
 
 /* About the room that an event takes below the floor. */
 uint64_t issued_weight(const struct frame *frame);

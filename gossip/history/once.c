@@ -31,16 +31,16 @@ struct search {
 static bool is_same(const struct frame *frame, const struct gossip_input *request)
 {
     const struct publish_terms *terms = request->terms;
-    bool deletes = terms != NULL && terms->deletes;
+    bool deletes = terms != nullptr && terms->deletes;
     char key[GOSSIP_VALUE_KEY_MAX + 1];
     const uint8_t *payload;
     size_t size;
 
-    if (terms != NULL && terms->adds) /* The event has only the total, and not the amount. */
+    if (terms != nullptr && terms->adds) /* The event has only the total, and not the amount. */
         return frame_copy_key(frame, key) && counter_has_key(terms->key, key);
-    if (!frame_has_key(frame, terms == NULL ? "" : terms->key))
+    if (!frame_has_key(frame, terms == nullptr ? "" : terms->key))
         return false;
-    if (terms != NULL && terms->never_holds)
+    if (terms != nullptr && terms->never_holds)
         return true;
     if (!payload_find(frame, &payload, &size))
         return deletes;
@@ -82,7 +82,7 @@ static int search_batch(struct gossip_node *node, const uint8_t *hash, struct se
     for (size_t i = 0; i < batch->event_count && result == 0; i++) {
         const struct gossip_record *record = &batch->records[batch->events[i].record];
 
-        if (record->as.event.once != NULL &&
+        if (record->as.event.once != nullptr &&
             memcmp(record->as.event.once, hash, GOSSIP_ONCE_HASH_SIZE) == 0)
             result = judge(search, record);
     }
@@ -125,5 +125,5 @@ int once_note(struct gossip_node *node, const struct author *author, const struc
     if (!once_hash(node, author, frame, hash))
         return GOSSIP_OK;
     event->once = arena_copy(&node->batch.arena, hash, sizeof(hash));
-    return event->once == NULL ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
+    return event->once == nullptr ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
 }

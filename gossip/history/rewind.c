@@ -7,7 +7,7 @@
 
 /* Entries that one rewind keeps. In a busy cluster each event raises almost as many entries as
  * there are authors, and the newest events are read with one rewind per author. */
-enum { RAISED_MAX = 1024 };
+constexpr int RAISED_MAX = 1024;
 
 struct entry {
     uint32_t author;
@@ -36,14 +36,14 @@ struct rewind *rewind_create(uint32_t author)
 {
     struct rewind *rewind = calloc(1, sizeof(*rewind));
 
-    if (rewind != NULL)
+    if (rewind != nullptr)
         rewind->author = author;
     return rewind;
 }
 
 void rewind_destroy(struct rewind *rewind)
 {
-    if (rewind == NULL)
+    if (rewind == nullptr)
         return;
     gossip_vclock_clear(&rewind->clock);
     free(rewind->raised);
@@ -80,7 +80,7 @@ int rewind_look(const struct rewind *rewind, const struct contexts *contexts, ui
 {
     int found;
 
-    if (rewind != NULL && reaches(rewind, seq)) {
+    if (rewind != nullptr && reaches(rewind, seq)) {
         *ret_event = rewind->steps[rewind->count - 1 - (size_t)(rewind->last - seq)].event;
         return GOSSIP_OK;
     }
@@ -115,7 +115,7 @@ static int keep(struct rewind *rewind, uint32_t author, uint64_t before)
         struct entry *wider = array_reserve(rewind->raised, &rewind->raised_capacity,
                                             rewind->raised_count + 1, sizeof(*wider));
 
-        if (wider == NULL)
+        if (wider == nullptr)
             return GOSSIP_ERR_NOMEM;
         rewind->raised = wider;
     }
@@ -131,7 +131,7 @@ static int start(void *context, const struct gossip_record *record)
     struct frame frame;
     int error;
 
-    if (event->context == NULL || !read_event(event, &frame, &rewind->steps[0].event))
+    if (event->context == nullptr || !read_event(event, &frame, &rewind->steps[0].event))
         return GOSSIP_ERR_DAMAGED;
     error = context_read(rewind->contexts, event->context, event->context_size, &rewind->clock);
     if (error < 0)
@@ -189,7 +189,7 @@ static int fill(struct rewind *rewind, uint64_t seq)
     gossip_vclock_clear(&rewind->clock);
     rewind->last = 0;
     rewind->count = rewind->raised_count = 0;
-    if (floor != NULL && base <= floor->chain.seq) {
+    if (floor != nullptr && base <= floor->chain.seq) {
         base = rewind->last = floor->chain.seq;
         error = seq <= base ? GOSSIP_ERR_DAMAGED
                             : context_read(rewind->contexts, floor->context.data,

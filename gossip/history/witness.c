@@ -21,9 +21,9 @@ int witness_find(struct gossip_node *node, uint32_t number, uint64_t seq,
 
 static int keep(struct proof_half **place, const struct proof_half *half)
 {
-    if (*place == NULL)
+    if (*place == nullptr)
         *place = malloc(sizeof(**place));
-    if (*place == NULL)
+    if (*place == nullptr)
         return GOSSIP_ERR_NOMEM;
     **place = *half;
     return GOSSIP_OK;
@@ -42,7 +42,7 @@ int witness_note(struct gossip_node *node, struct author *author, uint64_t seq,
 /* The meta record's name: "seal " and the author's id in hex. Its value is the half proof. */
 static const char prefix[] = "seal ";
 
-enum { NAME_SIZE = sizeof(prefix) + 2 * GOSSIP_ID_SIZE };
+constexpr int NAME_SIZE = sizeof(prefix) + 2 * GOSSIP_ID_SIZE;
 
 [[nodiscard]] static int save(struct gossip_node *node, const struct author *author)
 {
@@ -61,7 +61,7 @@ int witness_save(struct gossip_node *node)
         int result;
 
         if (!author->dirty || author->head_sealed || author->stored.have == 0 ||
-            (author->stored_witness != NULL &&
+            (author->stored_witness != nullptr &&
              author->stored_witness->seq == author->stored.have + 1))
             continue;
         result = witness_find(node, i, author->stored.have, &half);
@@ -79,7 +79,7 @@ int witness_save(struct gossip_node *node)
 
 bool witness_is_in(const struct gossip_meta_record *meta)
 {
-    return strncmp(meta->name, prefix, sizeof(prefix) - 1) == 0 && meta->bytes != NULL;
+    return strncmp(meta->name, prefix, sizeof(prefix) - 1) == 0 && meta->bytes != nullptr;
 }
 
 int witness_load(struct gossip_node *node, const struct gossip_meta_record *meta)
@@ -111,17 +111,17 @@ const struct proof_half *witness_of_run(const struct gossip_node *node, uint32_t
                                         const struct chain_owner *owner, const struct chain *chain)
 {
     if (peer == NO_PEER)
-        return node->step.imported_witness != NULL &&
+        return node->step.imported_witness != nullptr &&
                        proof_half_follows(node->step.imported_witness, owner, chain)
                    ? node->step.imported_witness
-                   : NULL;
+                   : nullptr;
     for (size_t i = 0; i < WITNESSES_OF_PEER && node->peers.items[peer]->has_boot; i++) {
         const struct proof_half *half = node->peers.items[peer]->rings->witnesses[i];
 
-        if (half != NULL && proof_half_follows(half, owner, chain))
+        if (half != nullptr && proof_half_follows(half, owner, chain))
             return half;
     }
-    return NULL;
+    return nullptr;
 }
 
 enum gossip_verdict witness_receive(struct gossip_node *node, uint32_t number,

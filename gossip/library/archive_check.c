@@ -33,7 +33,7 @@ static bool find_certificate(struct checking *checking, const uint8_t *key, uint
     size_t place = 0;
 
     while ((record = records_next_about(&checking->records, GOSSIP_SIGNED_CERTIFICATE, key,
-                                        &place)) != NULL) {
+                                        &place)) != nullptr) {
         if (record_certificate(checking->crypto, record, ret_certificate) &&
             memcmp(ret_certificate->key, key, GOSSIP_KEY_SIZE) == 0 &&
             (rights == 0 ||
@@ -54,7 +54,7 @@ static bool certificate_fits(struct checking *checking, const struct wire_bytes 
     if (certificate.has_issuer)
         has_issuer = find_certificate(checking, certificate.issuer, GOSSIP_RIGHT_ADMIT, &issuer);
     return certificate_verify(checking->crypto, &checking->keyring, &certificate,
-                              has_issuer ? &issuer : NULL);
+                              has_issuer ? &issuer : nullptr);
 }
 
 static bool eviction_fits(struct checking *checking, const struct wire_bytes *bytes)
@@ -68,7 +68,7 @@ static bool eviction_fits(struct checking *checking, const struct wire_bytes *by
     if (eviction.has_issuer)
         has_issuer = find_certificate(checking, eviction.issuer, GOSSIP_RIGHT_EVICT, &issuer);
     return eviction_verify(checking->crypto, &checking->keyring, &eviction,
-                           has_issuer ? &issuer : NULL);
+                           has_issuer ? &issuer : nullptr);
 }
 
 static bool proof_fits(struct checking *checking, const struct wire_bytes *bytes)
@@ -121,7 +121,7 @@ static int check_record(struct checking *checking, const struct wire_bytes *byte
     if (!fits)
         return archive_fault(&checking->reader, "the record's signature does not fit");
     record_id(checking->crypto, bytes->data, bytes->size, id);
-    if (records_find(&checking->records, id) != NULL)
+    if (records_find(&checking->records, id) != nullptr)
         return archive_fault(&checking->reader, "the record is there twice");
     checking->reader.told->records++;
     return records_add(&checking->records, checking->crypto, bytes->data, bytes->size, &record);
@@ -141,12 +141,12 @@ static bool proof_vouches(struct checking *checking, const struct signed_record 
         memcmp(proof.key, owner->key, GOSSIP_KEY_SIZE) != 0 ||
         memcmp(proof.epoch, owner->epoch, GOSSIP_EPOCH_SIZE) != 0 || cut != chain->seq + 1)
         return false;
-    if (link != NULL) {
+    if (link != nullptr) {
         event_hash(checking->crypto, owner, cut, chain->hash, (uint32_t)get_fixed(link, 4),
                    link + 4, next);
         hash = next;
     }
-    return (cut == proof.seq) == (link == NULL) &&
+    return (cut == proof.seq) == (link == nullptr) &&
            (memcmp(proof.a.previous, hash, GOSSIP_HASH_SIZE) == 0 ||
             memcmp(proof.b.previous, hash, GOSSIP_HASH_SIZE) == 0);
 }
@@ -176,7 +176,7 @@ static bool cut_vouches(struct checking *checking, const struct chain_owner *own
         if (record->type == GOSSIP_SIGNED_PROOF &&
             proof_vouches(checking, record, owner, chain, link))
             return true;
-        if (record->type == GOSSIP_SIGNED_EVICTION && link == NULL &&
+        if (record->type == GOSSIP_SIGNED_EVICTION && link == nullptr &&
             eviction_vouches(checking, record, owner, chain))
             return true;
     }
@@ -221,7 +221,7 @@ static int find_author(struct checking *checking, const struct archive_run *run,
 
     author_id(checking->crypto, run->key, run->epoch, id);
     *ret_author = authors_get(&checking->authors, id);
-    if (*ret_author != NULL)
+    if (*ret_author != nullptr)
         return GOSSIP_OK;
     if (!find_certificate(checking, run->key, 0, &certificate))
         return archive_fault(&checking->reader, "its author's certificate is not there");
@@ -242,7 +242,7 @@ static int check_run(struct checking *checking, const struct archive_run *run)
     bool vouched;
     int error = find_author(checking, run, &author);
 
-    if (author == NULL)
+    if (author == nullptr)
         return error;
     chain = &author->tail;
     if (run->first != chain->seq + 1)
@@ -257,7 +257,7 @@ static int check_run(struct checking *checking, const struct archive_run *run)
         const uint8_t *body = stream_read_body(&stream, &size);
         struct frame frame;
 
-        if (body == NULL || !frame_read(body, size, &frame))
+        if (body == nullptr || !frame_read(body, size, &frame))
             return archive_fault(&checking->reader, "event %llu is none", (unsigned long long)seq);
         if (chain_advance(chain, checking->crypto, &owner, body, size, &frame) && seq != run->last)
             return archive_fault(&checking->reader, "event %llu must bear a seal and does not",
@@ -266,9 +266,9 @@ static int check_run(struct checking *checking, const struct archive_run *run)
     if (stream.offset != stream.size)
         return archive_fault(&checking->reader, "there is more than events %llu to %llu",
                              (unsigned long long)run->first, (unsigned long long)run->last);
-    if (run->seal != NULL)
+    if (run->seal != nullptr)
         vouched = seal_verify(checking->crypto, chain->hash, run->key, run->seal);
-    else if (run->witness.data != NULL)
+    else if (run->witness.data != nullptr)
         vouched = witness_vouches(checking, &owner, chain, &run->witness);
     else
         vouched = cut_vouches(checking, &owner, chain, run->link);
@@ -289,7 +289,7 @@ static uint64_t find_cut(struct checking *checking, const struct gossip_author_r
     const struct signed_record *record;
     size_t place = 0;
 
-    while ((record = records_next_about(&checking->records, 0, author->key, &place)) != NULL) {
+    while ((record = records_next_about(&checking->records, 0, author->key, &place)) != nullptr) {
         struct eviction eviction;
         struct proof proof;
         uint64_t cut = 0;
@@ -316,13 +316,13 @@ static bool excerpt_fits(struct checking *checking, const struct author *author,
     struct chain end = {.seq = author->stored.cut - 1};
     uint64_t count = end.seq - excerpt->seq;
 
-    if (excerpt->seal != NULL)
+    if (excerpt->seal != nullptr)
         return proven_check(&checking->proven, checking->crypto, &owner, excerpt);
     if (author_is_contested(author, excerpt->seq))
         return true;
     return author->stored.cut != 0 &&
            excerpt_follow(checking->crypto, &owner, excerpt, count, end.hash) &&
-           (cut_vouches(checking, &owner, &end, NULL) ||
+           (cut_vouches(checking, &owner, &end, nullptr) ||
             (count < excerpt->link_count &&
              cut_vouches(checking, &owner, &end, excerpt->links + count * PROOF_LINK_SIZE)));
 }
@@ -330,7 +330,7 @@ static bool excerpt_fits(struct checking *checking, const struct author *author,
 static bool start_fits(struct checking *checking, const struct author *author,
                        const struct page_author *shown)
 {
-    uint8_t hash[GOSSIP_HASH_SIZE] = {0};
+    uint8_t hash[GOSSIP_HASH_SIZE] = {};
 
     if (shown->last.seq == 0)
         return author->stored.cut != 0;
@@ -344,15 +344,15 @@ static bool start_fits(struct checking *checking, const struct author *author,
 /* Most contexts have the same entries. */
 static int note_context(struct checking *checking, const struct page_author *shown)
 {
-    enum { PLACES = 1 << 20 };
+    constexpr int PLACES = 1 << 20;
     struct writer *all = &checking->contexts;
 
-    if (checking->noted == NULL && all->size > PLACES)
+    if (checking->noted == nullptr && all->size > PLACES)
         checking->noted = calloc(PLACES, sizeof(*checking->noted));
     for (size_t i = 0; i < shown->mention_count; i++) {
         const uint8_t *entry = shown->mentions + i * PAGE_MENTION_SIZE;
 
-        if (checking->noted != NULL) {
+        if (checking->noted != nullptr) {
             size_t *at =
                 &checking->noted[(get_fixed(entry, 4) + entry[PAGE_MENTION_SIZE - 1]) % PLACES];
 
@@ -376,7 +376,7 @@ static int check_start(struct checking *checking, const struct archive_block *bl
         return archive_fault(&checking->reader, "the author at the floor cannot be read");
     error = find_author(checking, &(struct archive_run){.key = shown.key, .epoch = shown.epoch},
                         &author);
-    if (author == NULL)
+    if (author == nullptr)
         return error;
     if (author->stored.number != count ||
         (block->kind == ARCHIVE_FLOOR && checking->authors.by_id[count] != count))
@@ -397,7 +397,7 @@ static int check_contexts(struct checking *checking)
         const struct author *author = authors_get(&checking->authors, checking->contexts.data + at);
         uint64_t seq = get_fixed(checking->contexts.data + at + GOSSIP_ID_SIZE, 8);
 
-        if (author == NULL || seq == 0 || seq > GOSSIP_COUNTER_MAX ||
+        if (author == nullptr || seq == 0 || seq > GOSSIP_COUNTER_MAX ||
             (author_is_contested(author, seq) ? author->stored.cut - 1 : seq) > author->tail.seq)
             return archive_fault(&checking->reader, "the floor depends on events above it");
     }
@@ -415,7 +415,7 @@ static int check_kept(struct checking *checking, const struct page_item *item)
         return archive_fault(&checking->reader, "the value cannot be read, or is out of order");
     checking->place = place;
     author = authors_get(&checking->authors, excerpt.author);
-    if (author == NULL ||
+    if (author == nullptr ||
         (excerpt.seq > author->tail.seq && !author_is_contested(author, excerpt.seq)))
         return archive_fault(&checking->reader, "the value is not below the floor");
     if (!excerpt_fits(checking, author, &excerpt))
@@ -468,12 +468,12 @@ int gossip_archive_check_floor(gossip_archive_read *read, void *context,
     struct archive_block block;
     int result;
 
-    if (ret_floor != NULL && ret_floor->size < ARCHIVE_FLOOR_LEAST)
+    if (ret_floor != nullptr && ret_floor->size < ARCHIVE_FLOOR_LEAST)
         return GOSSIP_ERR_INVALID;
-    if (ret_archive == NULL)
+    if (ret_archive == nullptr)
         ret_archive = &unwanted;
     checking = calloc(1, sizeof(*checking));
-    if (checking == NULL)
+    if (checking == nullptr)
         return GOSSIP_ERR_NOMEM;
     checking->crypto = gossip_crypto_sodium();
     checking->cluster = ret_archive->cluster;

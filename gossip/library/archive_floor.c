@@ -6,7 +6,7 @@
 
 void archive_floor_show(struct gossip_archive_floor floor, struct gossip_archive_floor *ret_floor)
 {
-    if (ret_floor != NULL)
+    if (ret_floor != nullptr)
         options_write(ret_floor, &floor, sizeof(floor));
 }
 
@@ -22,7 +22,7 @@ static int read_author(struct floor_import *import, const struct archive_block *
     if (block->kind == ARCHIVE_START)
         return GOSSIP_OK;
     import->is_needed = import->is_needed || (shown.last.seq > 0 && take_skips(node, &shown));
-    if (import->take == NULL)
+    if (import->take == nullptr)
         error = take_begin(&import->take);
     if (error < 0)
         return error;
@@ -57,9 +57,8 @@ int floor_import_block(struct floor_import *import, const struct archive_block *
     return error < 0 ? error : floor_install_kept(import->gossip, import->take, &block->item);
 }
 
-static int count_one(void *context, const struct place *place)
+static int count_one(void *context, const struct place *)
 {
-    (void)place;
     ++*(uint64_t *)context;
     return GOSSIP_OK;
 }
@@ -118,7 +117,7 @@ int floor_import_end(struct floor_import *import, int error)
     struct gossip *gossip = import->gossip;
     uint64_t stored;
 
-    if (import->take == NULL)
+    if (import->take == nullptr)
         return error;
     stored = count_stored(gossip->node);
     if (error >= 0 && import->is_needed)
@@ -127,7 +126,7 @@ int floor_import_end(struct floor_import *import, int error)
         error = floor_install_close(gossip, import->take, error);
     else
         take_destroy(gossip->node, import->take);
-    import->take = NULL;
+    import->take = nullptr;
     if (error >= 0 && stored > count_stored(gossip->node))
         import->told.removed = stored - count_stored(gossip->node);
     if (error == GOSSIP_ERR_FORGED || error == GOSSIP_ERR_NOT_FOUND)

@@ -9,7 +9,8 @@
 #include "gossip/library/floor_install.h"
 
 /* The size of the struct in its first release, which is the least that a caller may pass. */
-enum { ARCHIVE_FLOOR_LEAST = offsetof(struct gossip_archive_floor, dropped) + sizeof(uint64_t) };
+constexpr int ARCHIVE_FLOOR_LEAST =
+    offsetof(struct gossip_archive_floor, dropped) + sizeof(uint64_t);
 
 /* Fills a program's struct, as far as its size goes. */
 void archive_floor_show(struct gossip_archive_floor floor, struct gossip_archive_floor *ret_floor);

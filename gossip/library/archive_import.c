@@ -82,11 +82,11 @@ static int import_blocks(struct floor_import *floor, struct gossip_imported *ret
 {
     struct gossip *gossip = floor->gossip;
     uint64_t before = gossip->node->delivery;
-    struct gossip_imported imported = {0};
+    struct gossip_imported imported = {};
     struct archive_block block;
     int result = GOSSIP_OK;
 
-    assert(gossip->options.transport == NULL);
+    assert(gossip->options.transport == nullptr);
     while (result >= 0 && (result = archive_next(floor->reader, &block)) == 1)
         result = take_block(floor, &block, &imported);
     result = floor_import_end(floor, result);
@@ -96,7 +96,7 @@ static int import_blocks(struct floor_import *floor, struct gossip_imported *ret
         return result;
     imported.events = gossip->node->delivery - before;
     imported.waiting += gossip->node->held.count;
-    if (ret_imported != NULL)
+    if (ret_imported != nullptr)
         *ret_imported = imported;
     return GOSSIP_OK;
 }
@@ -111,9 +111,9 @@ int gossip_import_floor(struct gossip *gossip, gossip_archive_read *read, void *
     struct floor_import floor = {.gossip = gossip, .reader = &reader, .may_drop = may_drop};
     int result = gossip->read_only ? GOSSIP_ERR_FULL : check_readable(gossip);
 
-    if (ret_floor != NULL && ret_floor->size < ARCHIVE_FLOOR_LEAST)
+    if (ret_floor != nullptr && ret_floor->size < ARCHIVE_FLOOR_LEAST)
         return GOSSIP_ERR_INVALID;
-    if (ret_archive == NULL)
+    if (ret_archive == nullptr)
         ret_archive = &unwanted;
     if (result < 0)
         return result;

@@ -22,8 +22,8 @@ static bool has_ended(const struct gossip_node *node, const struct author *autho
         return true;
     if (peer == NO_PEER)
         return members_is_self(node, author->stored.key) &&
-               (node->has_left || node->standing.end != NULL);
-    return node->peers.items[peer]->has_left || node->peers.items[peer]->end != NULL;
+               (node->has_left || node->standing.end != nullptr);
+    return node->peers.items[peer]->has_left || node->peers.items[peer]->end != nullptr;
 }
 
 bool author_has_ended(const struct gossip *gossip, uint32_t author)
@@ -36,7 +36,7 @@ static struct author_title title_of(const struct gossip_node *node, uint32_t num
     const struct author *author = node->authors.items[number];
     const struct certificate *certificate = members_certificate(node, author->stored.key);
 
-    return (struct author_title){.name = certificate == NULL ? NULL : certificate->name,
+    return (struct author_title){.name = certificate == nullptr ? nullptr : certificate->name,
                                  .epoch = author->stored.epoch,
                                  .id = author->stored.id};
 }
@@ -45,12 +45,12 @@ static struct author_title title_of(const struct gossip_node *node, uint32_t num
 static struct author_title title_among(struct gossip_node *node, uint32_t number)
 {
     struct author_title title = title_of(node, number);
-    struct name_sharers sharers = {0};
+    struct name_sharers sharers = {};
 
-    for (uint32_t i = 0; i < node->authors.count && title.name != NULL; i++) {
+    for (uint32_t i = 0; i < node->authors.count && title.name != nullptr; i++) {
         struct author_title other = title_of(node, i);
 
-        if (other.name == NULL || strcmp(other.name, title.name) != 0)
+        if (other.name == nullptr || strcmp(other.name, title.name) != 0)
             continue;
         name_sharers_add(&sharers, node->authors.items[i]->stored.key, first_epoch_is(node, i),
                          has_ended(node, node->authors.items[i]));
@@ -58,7 +58,7 @@ static struct author_title title_among(struct gossip_node *node, uint32_t number
             title.shares_epoch = true;
     }
     title.shares_name =
-        title.name != NULL && !name_sharers_mean(&sharers, first_epoch_is(node, number));
+        title.name != nullptr && !name_sharers_mean(&sharers, first_epoch_is(node, number));
     return title;
 }
 
@@ -106,7 +106,7 @@ int gossip_author_find(void *context, const char *name, size_t size, uint32_t *r
     }
     if (fit > 1)
         return GOSSIP_ERR_INVALID;
-    if (ret_author != NULL)
+    if (ret_author != nullptr)
         *ret_author = found;
     return GOSSIP_OK;
 }

@@ -6,12 +6,12 @@
 
 void gossip_store_close(struct gossip_store *store)
 {
-    if (store != NULL)
+    if (store != nullptr)
         store->ops->close(store);
 }
 
 void gossip_transport_close(struct gossip_transport *transport)
 {
-    if (transport != NULL)
+    if (transport != nullptr)
         transport->ops->close(transport);
 }

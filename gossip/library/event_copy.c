@@ -12,7 +12,7 @@ int event_copy_take(struct event_copy *copy, const struct gossip_event_record *r
     if (copy->capacity < record->body_size) {
         uint8_t *memory = realloc(copy->memory, record->body_size);
 
-        if (memory == NULL)
+        if (memory == nullptr)
             return GOSSIP_ERR_NOMEM;
         copy->memory = memory;
         copy->capacity = record->body_size;
@@ -21,9 +21,9 @@ int event_copy_take(struct event_copy *copy, const struct gossip_event_record *r
     if (record->body_size > 0)
         memcpy(copy->memory, record->body, record->body_size);
     copy->record.body = copy->memory;
-    copy->record.context = NULL;
+    copy->record.context = nullptr;
     copy->record.context_size = 0;
-    if (record->seal != NULL) {
+    if (record->seal != nullptr) {
         memcpy(copy->seal, record->seal, sizeof(copy->seal));
         copy->record.seal = copy->seal;
     }
@@ -66,10 +66,10 @@ int event_show(struct gossip *gossip, const struct event_copy *copy, struct goss
     event.contested = author_is_contested(gossip->node->authors.items[record->author], record->seq);
     supersedes_find(&frame, &event.supersedes);
     if (!payload_find(&frame, &event.data, &event.size)) {
-        event.data = NULL;
+        event.data = nullptr;
         event.size = 0;
     }
-    if (ret_event != NULL)
+    if (ret_event != nullptr)
         *ret_event = event;
     return GOSSIP_OK;
 }

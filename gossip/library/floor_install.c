@@ -5,7 +5,7 @@
 #include "gossip/publish/epoch.h"
 #include "gossip/state/outbox.h"
 
-enum { SAVED_ENTRIES = 256 };
+constexpr int SAVED_ENTRIES = 256;
 
 int floor_install_save(struct gossip *gossip, struct take *take)
 {
@@ -30,7 +30,7 @@ int floor_install_accept(struct gossip *gossip, struct take *take)
     struct gossip_node *node = gossip->node;
     int result;
 
-    if (node_keeps_events(node) && node->floor.table == NULL)
+    if (node_keeps_events(node) && node->floor.table == nullptr)
         return GOSSIP_ERR_PRUNED;
     result = import_commit(gossip);
     if (result >= 0)

@@ -22,7 +22,8 @@ int handle_step_time(struct gossip *gossip)
 {
     struct gossip_input input = handle_input(gossip, GOSSIP_INPUT_TIME);
 
-    return gossip->options.transport == NULL ? GOSSIP_OK : gossip_node_step(gossip->node, &input);
+    return gossip->options.transport == nullptr ? GOSSIP_OK
+                                                : gossip_node_step(gossip->node, &input);
 }
 
 int handle_save_number(struct gossip_store *store, const char *name, uint64_t number)

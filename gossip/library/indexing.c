@@ -3,7 +3,7 @@
 #include "gossip/library/handle.h"
 #include "gossip/values/key_index.h"
 
-enum { RETRY_MS = 60000 };
+constexpr int RETRY_MS = 60000;
 
 /* A node without a network leaves its store as it is, until it saves an event or reads a value. */
 static bool may_save(struct gossip *gossip)
@@ -11,7 +11,7 @@ static bool may_save(struct gossip *gossip)
     if (gossip->read_only ||
         (gossip->index_retry_ms != 0 && gossip->index_retry_ms > handle_now_ms(gossip)))
         return false;
-    return gossip->options.transport != NULL ||
+    return gossip->options.transport != nullptr ||
            gossip->saved.published + gossip->saved.delivered > 0 ||
            key_index_is_wanted(gossip->node);
 }

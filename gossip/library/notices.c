@@ -15,7 +15,7 @@ struct text_notice {
 
 void notices_clear(struct notices *notices)
 {
-    while (notices->first != NULL) {
+    while (notices->first != nullptr) {
         struct text_notice *first = notices->first;
 
         notices->first = first->next;
@@ -29,7 +29,7 @@ static void push(struct notices *notices, const struct gossip_notice *notice, co
     struct text_notice *copy;
     size_t size;
 
-    if (text == NULL) {
+    if (text == nullptr) {
         if (notices->pushed - notices->popped == NOTICES_MAX)
             notices->lost++;
         else
@@ -37,14 +37,14 @@ static void push(struct notices *notices, const struct gossip_notice *notice, co
         return;
     }
     size = strlen(text) + 1;
-    copy = notices->text_count == TEXT_NOTICES_MAX ? NULL : malloc(sizeof(*copy) + size);
-    if (copy == NULL) {
+    copy = notices->text_count == TEXT_NOTICES_MAX ? nullptr : malloc(sizeof(*copy) + size);
+    if (copy == nullptr) {
         notices->lost++;
         return;
     }
     *copy = (struct text_notice){.after = notices->pushed, .notice = *notice};
     memcpy(copy->text, text, size);
-    *(notices->first == NULL ? &notices->first : &notices->last->next) = copy;
+    *(notices->first == nullptr ? &notices->first : &notices->last->next) = copy;
     notices->last = copy;
     notices->text_count++;
 }
@@ -52,13 +52,13 @@ static void push(struct notices *notices, const struct gossip_notice *notice, co
 void notice_push_text(struct gossip *gossip, const struct gossip_notice *notice, const char *text)
 {
     push(&gossip->notices, notice, text);
-    if (gossip->logged != NULL)
+    if (gossip->logged != nullptr)
         push(gossip->logged, notice, text);
 }
 
 void notice_push(struct gossip *gossip, const struct gossip_notice *notice)
 {
-    notice_push_text(gossip, notice, NULL);
+    notice_push_text(gossip, notice, nullptr);
 }
 
 void notice_push_kind(struct gossip *gossip, enum gossip_notice_kind kind)
@@ -74,7 +74,7 @@ void notice_reading(struct gossip *gossip)
     if (gossip->requester != REQUESTER_PROGRAM)
         return;
     if (lacks_values && !gossip->is_told_incomplete)
-        push(&gossip->notices, &(struct gossip_notice){.kind = GOSSIP_NOTICE_INCOMPLETE}, NULL);
+        push(&gossip->notices, &(struct gossip_notice){.kind = GOSSIP_NOTICE_INCOMPLETE}, nullptr);
     gossip->is_told_incomplete = lacks_values;
 }
 
@@ -89,7 +89,7 @@ void notices_push_all(struct gossip *gossip, const struct gossip_effects *effect
     /* A cut has changed values without an event. The program gets GOSSIP_NOTICE_VALUES, as for all
      * such changes. The server's log needs none, since it has just named the keys. */
     if (has_changed)
-        push(&gossip->notices, &(struct gossip_notice){.kind = GOSSIP_NOTICE_VALUES}, NULL);
+        push(&gossip->notices, &(struct gossip_notice){.kind = GOSSIP_NOTICE_VALUES}, nullptr);
 }
 
 void notices_push_taken_back(struct gossip *gossip, const struct gossip_effects *effects)
@@ -112,7 +112,7 @@ void notices_push_taken_back(struct gossip *gossip, const struct gossip_effects 
     if (rest.number > 0)
         notice_push(gossip, &rest);
     if (rest.dot.seq > 0)
-        push(&gossip->notices, &(struct gossip_notice){.kind = GOSSIP_NOTICE_VALUES}, NULL);
+        push(&gossip->notices, &(struct gossip_notice){.kind = GOSSIP_NOTICE_VALUES}, nullptr);
 }
 
 int notices_copy_from_now(struct gossip *gossip)
@@ -121,13 +121,13 @@ int notices_copy_from_now(struct gossip *gossip)
     const struct text_notice *text = notices->first;
 
     gossip->logged = calloc(1, sizeof(*gossip->logged));
-    if (gossip->logged == NULL)
+    if (gossip->logged == nullptr)
         return GOSSIP_ERR_NOMEM;
     for (uint64_t i = notices->popped; i <= notices->pushed; i++) {
-        for (; text != NULL && text->after <= i; text = text->next)
+        for (; text != nullptr && text->after <= i; text = text->next)
             push(gossip->logged, &text->notice, text->text);
         if (i < notices->pushed)
-            push(gossip->logged, &notices->ring[i % NOTICES_MAX], NULL);
+            push(gossip->logged, &notices->ring[i % NOTICES_MAX], nullptr);
     }
     gossip->logged->lost += notices->lost;
     return GOSSIP_OK;
@@ -136,8 +136,8 @@ int notices_copy_from_now(struct gossip *gossip)
 int notices_pop(struct notices *notices, struct gossip_notice *ret_notice)
 {
     free(notices->shown);
-    notices->shown = NULL;
-    if (notices->first != NULL && notices->first->after <= notices->popped) {
+    notices->shown = nullptr;
+    if (notices->first != nullptr && notices->first->after <= notices->popped) {
         notices->shown = notices->first;
         notices->first = notices->first->next;
         notices->text_count--;
@@ -155,14 +155,14 @@ int notices_pop(struct notices *notices, struct gossip_notice *ret_notice)
 
 const char *notices_text(const struct notices *notices)
 {
-    return notices->shown == NULL ? "" : notices->shown->text;
+    return notices->shown == nullptr ? "" : notices->shown->text;
 }
 
 int gossip_notice_pop(struct gossip *gossip, struct gossip_notice *ret_notice)
 {
     struct gossip_notice unwanted;
 
-    return notices_pop(&gossip->notices, ret_notice != NULL ? ret_notice : &unwanted);
+    return notices_pop(&gossip->notices, ret_notice != nullptr ? ret_notice : &unwanted);
 }
 
 const char *gossip_notice_text(const struct gossip *gossip)

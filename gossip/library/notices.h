@@ -7,7 +7,8 @@
 
 #include "gossip/node.h"
 
-enum { NOTICES_MAX = 256, TEXT_NOTICES_MAX = 8192 };
+constexpr int NOTICES_MAX = 256;
+constexpr int TEXT_NOTICES_MAX = 8192;
 
 struct text_notice;
 

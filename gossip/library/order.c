@@ -61,12 +61,12 @@ int gossip_log_open(struct gossip *gossip, enum gossip_log_kind kind, struct gos
     if (error < 0)
         return error;
     log = calloc(1, sizeof(*log));
-    if (log == NULL)
+    if (log == nullptr)
         return GOSSIP_ERR_NOMEM;
     log->gossip = gossip;
     log->kind = kind;
     log->heads = calloc(authors->count + 1, sizeof(*log->heads));
-    if (log->heads == NULL) {
+    if (log->heads == nullptr) {
         gossip_log_close(log);
         return GOSSIP_ERR_NOMEM;
     }
@@ -94,7 +94,7 @@ bool host_log_key(const struct gossip_log *log, char ret_key[GOSSIP_VALUE_KEY_MA
 
 void gossip_log_close(struct gossip_log *log)
 {
-    if (log == NULL)
+    if (log == nullptr)
         return;
     for (size_t i = 0; i < log->count; i++)
         event_copy_clear(&log->heads[i].copy);
@@ -133,10 +133,10 @@ static int find_wait(struct gossip_log *log, uint32_t number)
         uint32_t other;
         uint64_t needed = entry.seq;
 
-        if (entry.id == NULL && entry.mention > author->stored.mentions)
+        if (entry.id == nullptr && entry.mention > author->stored.mentions)
             return GOSSIP_ERR_DAMAGED;
-        other = entry.id != NULL ? authors_find(&node->authors, entry.id)
-                                 : mentions_get(&node->authors, author, entry.mention - 1);
+        other = entry.id != nullptr ? authors_find(&node->authors, entry.id)
+                                    : mentions_get(&node->authors, author, entry.mention - 1);
         if (other == NO_AUTHOR || other >= log->count)
             return GOSSIP_ERR_DAMAGED;
         if (needed > log->heads[other].last)
@@ -183,9 +183,9 @@ static void exchange(struct event_copy *a, struct event_copy *b)
     *a = *b;
     *b = copy;
     /* A seal is stored inside its copy, so the pointers must follow. */
-    if (a->record.seal != NULL)
+    if (a->record.seal != nullptr)
         a->record.seal = a->seal;
-    if (b->record.seal != NULL)
+    if (b->record.seal != nullptr)
         b->record.seal = b->seal;
 }
 

@@ -10,7 +10,7 @@ static const uint8_t nothing[GOSSIP_HASH_SIZE];
 /* The store has one meta record for each poisonous event. Its name is this and the hash in hex. */
 static const char prefix[] = "poison ";
 
-enum { NAME_SIZE = sizeof(prefix) + 2 * GOSSIP_HASH_SIZE };
+constexpr int NAME_SIZE = sizeof(prefix) + 2 * GOSSIP_HASH_SIZE;
 
 static bool is_watched(const struct gossip *gossip)
 {
@@ -23,7 +23,7 @@ static int add(struct gossip *gossip, const uint8_t hash[GOSSIP_HASH_SIZE])
     uint8_t *hashes =
         realloc(gossip->poison, (gossip->poison_count + 1) * (size_t)GOSSIP_HASH_SIZE);
 
-    if (hashes == NULL)
+    if (hashes == nullptr)
         return GOSSIP_ERR_NOMEM;
     memcpy(hashes + gossip->poison_count * GOSSIP_HASH_SIZE, hash, GOSSIP_HASH_SIZE);
     gossip->poison = hashes;
@@ -112,10 +112,8 @@ int poison_hand_out(struct gossip *gossip, const uint8_t hash[GOSSIP_HASH_SIZE])
     return write_marker(gossip, hash, suspected ? gossip->suspect.crashes : 0);
 }
 
-static int stop_at_once(void *context, const struct gossip_record *record)
+static int stop_at_once(void *, const struct gossip_record *)
 {
-    (void)context;
-    (void)record;
     return 1;
 }
 
@@ -128,7 +126,7 @@ int poison_take_back(struct gossip *gossip)
         return GOSSIP_OK;
     /* A child of fork() must not change the marker of its parent. Its store refuses to be read, so
      * the call ends here. */
-    error = store->ops->load(store, stop_at_once, NULL);
+    error = store->ops->load(store, stop_at_once, nullptr);
     if (error < 0)
         return error;
     /* A marker that stays would count against its event at the next start. So try again. */
@@ -140,6 +138,6 @@ int poison_take_back(struct gossip *gossip)
 void poison_clear(struct gossip *gossip)
 {
     free(gossip->poison);
-    gossip->poison = NULL;
+    gossip->poison = nullptr;
     gossip->poison_count = 0;
 }

@@ -69,16 +69,17 @@ int gossip_author(const struct gossip *gossip, uint32_t number, struct gossip_au
         return GOSSIP_ERR_NOT_FOUND;
     author = node->authors.items[number];
     certificate = members_certificate(node, author->stored.key);
-    *ret_author = (struct gossip_author){.number = number,
-                                         .name = certificate == NULL ? NULL : certificate->name,
-                                         .have = author_have(author),
-                                         .floor = author->stored.floor,
-                                         .held = author->held_count,
-                                         .is_self = number == node->self,
-                                         .cut = author->stored.cut,
-                                         .contested = author->stored.have - author_have(author)};
+    *ret_author =
+        (struct gossip_author){.number = number,
+                               .name = certificate == nullptr ? nullptr : certificate->name,
+                               .have = author_have(author),
+                               .floor = author->stored.floor,
+                               .held = author->held_count,
+                               .is_self = number == node->self,
+                               .cut = author->stored.cut,
+                               .contested = author->stored.have - author_have(author)};
     ret_author->is_own = memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) == 0;
-    ret_author->is_forked = author->proof != NULL;
+    ret_author->is_forked = author->proof != nullptr;
     memcpy(ret_author->id, author->stored.id, GOSSIP_ID_SIZE);
     memcpy(ret_author->key, author->stored.key, GOSSIP_KEY_SIZE);
     memcpy(ret_author->epoch, author->stored.epoch, GOSSIP_EPOCH_SIZE);
@@ -259,15 +260,15 @@ size_t gossip_signed_count(const struct gossip *gossip)
 
     if (check_readable(gossip) < 0)
         return 0;
-    for (const struct author *author = authors->cut; author != NULL; author = author->next_cut)
-        count += author->proof != NULL;
+    for (const struct author *author = authors->cut; author != nullptr; author = author->next_cut)
+        count += author->proof != nullptr;
     return count;
 }
 
 int gossip_signed(const struct gossip *gossip, size_t index, struct gossip_signed *ret_signed)
 {
     const struct gossip_node *node = gossip->node;
-    const struct signed_record *record = NULL;
+    const struct signed_record *record = nullptr;
     int error = check_readable(gossip);
 
     if (error < 0)
@@ -277,11 +278,11 @@ int gossip_signed(const struct gossip *gossip, size_t index, struct gossip_signe
     else
         index -= node->records.count;
     /* Proofs come after all other records, in the order of their authors. */
-    for (size_t i = 0; i < node->authors.count && record == NULL; i++) {
-        if (node->authors.items[i]->proof != NULL && index-- == 0)
+    for (size_t i = 0; i < node->authors.count && record == nullptr; i++) {
+        if (node->authors.items[i]->proof != nullptr && index-- == 0)
             record = node->authors.items[i]->proof;
     }
-    if (record == NULL)
+    if (record == nullptr)
         return GOSSIP_ERR_NOT_FOUND;
     *ret_signed = (struct gossip_signed){.type = (enum gossip_signed_type)record->type,
                                          .id = record->id,
@@ -294,7 +295,7 @@ int gossip_proof_check(const uint8_t cluster[GOSSIP_KEY_SIZE], const uint8_t *by
                        struct gossip_proof *ret_proof)
 {
     const struct gossip_crypto *crypto = gossip_crypto_sodium();
-    struct gossip_proof shown = {0};
+    struct gossip_proof shown = {};
     struct proof proof;
 
     if (!proof_read(crypto, bytes, size, &proof))
@@ -306,7 +307,7 @@ int gossip_proof_check(const uint8_t cluster[GOSSIP_KEY_SIZE], const uint8_t *by
     author_id(crypto, proof.key, proof.epoch, shown.author);
     shown.seq = proof.seq;
     proof_hashes(crypto, cluster, &proof, shown.hashes[0], shown.hashes[1]);
-    if (ret_proof != NULL)
+    if (ret_proof != nullptr)
         *ret_proof = shown;
     return GOSSIP_OK;
 }
@@ -365,10 +366,10 @@ bool gossip_peer_is_indirect(const struct gossip *gossip, size_t index)
 uint64_t gossip_peer_round_trip_ms(const struct gossip *gossip, size_t index)
 {
     const struct peers *peers = &gossip->node->peers;
-    const struct peer *peer = index < peers->count ? peers->items[index] : NULL;
+    const struct peer *peer = index < peers->count ? peers->items[index] : nullptr;
 
-    return peer != NULL && peer->state == GOSSIP_PEER_ALIVE && peer->answers > 0 ? peer->last_ms
-                                                                                 : UINT64_MAX;
+    return peer != nullptr && peer->state == GOSSIP_PEER_ALIVE && peer->answers > 0 ? peer->last_ms
+                                                                                    : UINT64_MAX;
 }
 
 int gossip_budget_use(const struct gossip *gossip, enum gossip_budget budget,

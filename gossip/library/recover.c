@@ -22,12 +22,11 @@
 #include "gossip/history/witness.h"
 #include "gossip/sync/progress/readiness.h"
 
-enum {
-    NUMBERS_MAX = 1 << 20, /* Limit for author numbers; a greater one is damaged. */
-    PEERS_KEPT_MAX = 1024,
-    /* The struct of the first version ends here. */
-    REPORT_LEAST = offsetof(struct gossip_floor_recovery, lost_authors) + sizeof(uint64_t),
-};
+constexpr int NUMBERS_MAX = 1 << 20; /* Limit for author numbers; a greater one is damaged. */
+constexpr int PEERS_KEPT_MAX = 1024;
+/* The struct of the first version ends here. */
+constexpr int REPORT_LEAST =
+    offsetof(struct gossip_floor_recovery, lost_authors) + sizeof(uint64_t);
 
 /* The events of an old store from the cut on, without their bodies. */
 struct left_branch {
@@ -98,7 +97,7 @@ static int take_witness(struct recovery *recovery, const struct gossip_meta_reco
     struct proof_half *witnesses =
         realloc(recovery->witnesses, (count + 1) * sizeof(*recovery->witnesses));
 
-    if (witnesses == NULL)
+    if (witnesses == nullptr)
         return GOSSIP_ERR_NOMEM;
     recovery->witnesses = witnesses;
     recovery->witness_count += proof_half_read(recovery->gossip->options.crypto, meta->bytes,
@@ -118,20 +117,20 @@ static int take_meta(struct recovery *recovery, const struct gossip_meta_record 
         return left_floor_offer(&recovery->floor, meta->bytes, meta->size);
     if (witness_is_in(meta))
         return take_witness(recovery, meta);
-    if (meta->bytes != NULL && meta->size == CUT_LINK_VALUE_SIZE &&
+    if (meta->bytes != nullptr && meta->size == CUT_LINK_VALUE_SIZE &&
         strlen(meta->name) == CUT_LINK_NAME_SIZE - 1) {
         links = realloc(recovery->links, (recovery->link_count + 1) * sizeof(*links));
-        if (links == NULL)
+        if (links == nullptr)
             return GOSSIP_ERR_NOMEM;
         recovery->links = links;
         memcpy(links[recovery->link_count].name, meta->name, CUT_LINK_NAME_SIZE);
         memcpy(links[recovery->link_count++].value, meta->bytes, CUT_LINK_VALUE_SIZE);
     }
-    if (meta->bytes == NULL && strcmp(meta->name, "boot") == 0)
+    if (meta->bytes == nullptr && strcmp(meta->name, "boot") == 0)
         recovery->boot = meta->number;
-    if (meta->bytes == NULL && strcmp(meta->name, "hlc") == 0)
+    if (meta->bytes == nullptr && strcmp(meta->name, "hlc") == 0)
         recovery->hlc = meta->number;
-    if (meta->bytes == NULL && strcmp(meta->name, "cloned") == 0)
+    if (meta->bytes == nullptr && strcmp(meta->name, "cloned") == 0)
         recovery->cloned = meta->number != 0;
     readiness_load(&recovery->readiness, meta);
     return GOSSIP_OK;
@@ -147,7 +146,7 @@ static int note_author(struct recovery *recovery, const struct gossip_author_rec
         size_t count = (size_t)record->number + 1;
         struct left_author *authors = realloc(recovery->authors, count * sizeof(*authors));
 
-        if (authors == NULL)
+        if (authors == nullptr)
             return GOSSIP_ERR_NOMEM;
         memset(authors + recovery->author_count, 0,
                (count - recovery->author_count) * sizeof(*authors));
@@ -155,7 +154,7 @@ static int note_author(struct recovery *recovery, const struct gossip_author_rec
         recovery->author_count = count;
     }
     author = &recovery->authors[record->number];
-    if (author->anchor != NULL)
+    if (author->anchor != nullptr)
         return GOSSIP_OK;
     author->was_pruned = record->floor > 0;
     if (!author->known)
@@ -174,7 +173,7 @@ static int take_signed(struct recovery *recovery, const struct gossip_signed_rec
     uint8_t id[GOSSIP_HASH_SIZE];
 
     record_id(crypto, record->bytes, record->size, id);
-    if (records_find(&recovery->records, id) != NULL)
+    if (records_find(&recovery->records, id) != nullptr)
         return GOSSIP_OK;
     return records_add(&recovery->records, crypto, record->bytes, record->size, &kept);
 }
@@ -203,7 +202,7 @@ static int import_records(struct recovery *recovery)
 
 static uint64_t floor_of(const struct left_author *author)
 {
-    return author->anchor == NULL ? 0 : author->anchor->shown.last.seq;
+    return author->anchor == nullptr ? 0 : author->anchor->shown.last.seq;
 }
 
 /* The author's entry in the new clock. */
@@ -218,7 +217,7 @@ static uint64_t have_of(const struct recovery *recovery, const struct left_autho
 static void start_chain(struct left_author *author)
 {
     author->chain =
-        author->anchor == NULL ? (struct chain){0} : page_author_chain(&author->anchor->shown);
+        author->anchor == nullptr ? (struct chain){} : page_author_chain(&author->anchor->shown);
     author->first = author->chain.seq + 1;
     memcpy(author->previous, author->chain.hash, GOSSIP_HASH_SIZE);
 }
@@ -250,7 +249,7 @@ static int add_evicted(struct recovery *recovery)
         uint32_t number = authors_find(&node->authors, author->id);
 
         if (author->known && number == NO_AUTHOR && cuts_key_is_evicted(node, author->key) &&
-            members_certificate(node, author->key) != NULL)
+            members_certificate(node, author->key) != nullptr)
             error = cuts_add_author(node, author->key, author->epoch, &number);
     }
     return error;
@@ -379,13 +378,13 @@ static const uint8_t *kept_link(const struct recovery *recovery, const struct le
         if (memcmp(link->name, name, sizeof(name)) == 0 && get_fixed(link->value, 8) == cut)
             return link->value + 8;
     }
-    return NULL;
+    return nullptr;
 }
 
 /* The last event of an author that is valid and counts; 0: none. */
 static uint64_t last_of(const struct left_author *author)
 {
-    return author->branch != NULL ? author->branch->before : author->chain.seq;
+    return author->branch != nullptr ? author->branch->before : author->chain.seq;
 }
 
 /* Finds how an author's chain goes on to a seal from the event next on, the first that does not
@@ -399,12 +398,12 @@ static bool find_witness(const struct recovery *recovery, const struct left_auth
                                       author->epoch};
     struct chain end = author->chain;
 
-    if (author->branch != NULL && author->branch->is_sealed) {
+    if (author->branch != nullptr && author->branch->is_sealed) {
         proof_half_make(crypto, &owner, next, &author->branch->shown, ret_half);
         return true;
     }
     end.seq = next - 1;
-    if (author->branch != NULL)
+    if (author->branch != nullptr)
         memcpy(end.hash, author->branch->shown.previous, GOSSIP_HASH_SIZE);
     for (size_t i = 0; i < recovery->witness_count; i++) {
         if (proof_half_follows(&recovery->witnesses[i], &owner, &end)) {
@@ -439,7 +438,7 @@ static int import_closing(struct recovery *recovery, struct left_author *author,
                                      .stream = {author->stream.data, author->stream.size}};
     if (last + 1 == cut)
         block.run.link = kept_link(recovery, author, cut);
-    if (author->branch != NULL) {
+    if (author->branch != nullptr) {
         put_fixed(link, author->branch->shown.links[0].body_size, 4);
         memcpy(link + 4, author->branch->shown.links[0].inner, GOSSIP_HASH_SIZE);
         block.run.link = link;
@@ -460,9 +459,9 @@ static int take_contested(struct recovery *recovery, struct left_author *author,
     struct left_branch *branch = author->branch;
     struct proof_link *link;
 
-    if (branch == NULL) {
+    if (branch == nullptr) {
         branch = author->branch = calloc(1, sizeof(*branch));
-        if (branch == NULL)
+        if (branch == nullptr)
             return GOSSIP_ERR_NOMEM;
         memcpy(branch->shown.previous, author->chain.hash, GOSSIP_HASH_SIZE);
         branch->before = author->chain.seq;
@@ -508,7 +507,7 @@ static int take_event(struct recovery *recovery, const struct gossip_event_recor
     requires_seal = chain_advance(&next, crypto, &owner, event->body, event->body_size, &frame);
     if (memcmp(next.hash, event->hash, GOSSIP_HASH_SIZE) != 0)
         return GOSSIP_OK;
-    sealed = event->seal != NULL && seal_verify(crypto, next.hash, author->key, event->seal);
+    sealed = event->seal != nullptr && seal_verify(crypto, next.hash, author->key, event->seal);
     if (requires_seal && !sealed)
         return GOSSIP_OK;
     cut = cut_of(recovery, author);
@@ -571,7 +570,7 @@ static void rewind_authors(struct recovery *recovery)
         author->stream.size = 0;
         author->sealed = 0;
         free(author->branch);
-        author->branch = NULL;
+        author->branch = nullptr;
         start_chain(author);
     }
 }
@@ -624,7 +623,7 @@ static void find_waiting(struct recovery *recovery)
 
         if (author->was_pruned && have == 0 && cut_of(recovery, author) != 1 &&
             node_keeps_events(recovery->gossip->node) &&
-            (author->anchor != NULL || author->chain.seq == 0))
+            (author->anchor != nullptr || author->chain.seq == 0))
             recovery->floor.report->lost_authors++;
         if (have < floor_of(author))
             have = floor_of(author);
@@ -671,7 +670,7 @@ static int write_waiting(struct recovery *recovery, gossip_salvage_source *sourc
         const struct left_author *author = &recovery->authors[i];
         struct page_author whole;
 
-        if (!author->waits || author->anchor == NULL)
+        if (!author->waits || author->anchor == nullptr)
             continue;
         error = left_floor_open(&recovery->floor, author->anchor, &whole);
         if (error >= 0)
@@ -788,9 +787,9 @@ static int recover(struct gossip *gossip, gossip_salvage_source *source, void *c
 {
     struct recovery *recovery = calloc(1, sizeof(*recovery));
     uint64_t delivered;
-    int error = recovery == NULL ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
+    int error = recovery == nullptr ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
 
-    assert(gossip->options.transport == NULL);
+    assert(gossip->options.transport == nullptr);
     if (error < 0)
         return error;
     recovery->gossip = gossip;
@@ -806,13 +805,13 @@ static int recover(struct gossip *gossip, gossip_salvage_source *source, void *c
     } while (error >= 0 && gossip->node->delivery > delivered &&
              gossip->node->delivery - recovery->before < recovery->found);
     find_waiting(recovery);
-    if (error >= 0 && recovery->waiting > 0 && write != NULL)
+    if (error >= 0 && recovery->waiting > 0 && write != nullptr)
         error = write_waiting(recovery, source, context);
     if (error >= 0)
         error = keep_numbers(recovery, source, context);
     if (error >= 0)
         error = mark(recovery);
-    if (error >= 0 && ret_recovered != NULL)
+    if (error >= 0 && ret_recovered != nullptr)
         *ret_recovered =
             (struct gossip_recovered){.found = recovery->found,
                                       .events = gossip->node->delivery - recovery->before,
@@ -856,7 +855,7 @@ int gossip_recover(struct gossip *gossip, gossip_salvage_source *source, void *c
         return GOSSIP_ERR_PRUNED;
     recovered.found += floor.kept + floor.lost;
     recovered.events += floor.kept;
-    if (ret_recovered != NULL)
+    if (ret_recovered != nullptr)
         *ret_recovered = recovered;
     return GOSSIP_OK;
 }

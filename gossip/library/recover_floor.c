@@ -5,15 +5,14 @@
 
 #include "gossip/base/array.h"
 
-enum {
-    OLD_SPACES = SPACE_LINKS + 2,
-    ROWS = SPACE_RECOVERY,        /* An old entry waits in the space ROWS plus its old space. */
-    LISTED = ROWS + OLD_SPACES,   /* Likewise for the keys that the old table's index lists. */
-    PIECES = LISTED + OLD_SPACES, /* By dot: the link of a kept event. */
-    SAVED_ENTRIES = 512,
-};
+constexpr int OLD_SPACES = SPACE_LINKS + 2;
+constexpr int ROWS = SPACE_RECOVERY; /* An old entry waits in the space ROWS plus its old space. */
+/* Likewise for the keys that the old table's index lists. */
+constexpr int LISTED = ROWS + OLD_SPACES;
+constexpr int PIECES = LISTED + OLD_SPACES; /* By dot: the link of a kept event. */
+constexpr int SAVED_ENTRIES = 512;
 
-_Static_assert(ROWS % 4 == 0 && LISTED % 4 == 0, "A side and SIDE_PATCHED are added to these.");
+static_assert(ROWS % 4 == 0 && LISTED % 4 == 0, "A side and SIDE_PATCHED are added to these.");
 
 static struct gossip_table *table_of(const struct left_floor *floor)
 {
@@ -76,9 +75,9 @@ static bool is_of_use(enum salvaged_kind kind, const struct gossip_entry *entry)
 
 int left_floor_offer(struct left_floor *floor, const uint8_t *bytes, size_t size)
 {
-    if (floor->references == NULL)
-        floor->references = references_create(NULL, NULL, 0);
-    return floor->references == NULL || references_offer(floor->references, bytes, size) < 0
+    if (floor->references == nullptr)
+        floor->references = references_create(nullptr, nullptr, 0);
+    return floor->references == nullptr || references_offer(floor->references, bytes, size) < 0
                ? GOSSIP_ERR_NOMEM
                : GOSSIP_OK;
 }
@@ -101,7 +100,7 @@ int left_floor_add(struct left_floor *floor, enum salvaged_kind kind,
         return left_floor_offer(floor, entry->value, entry->value_size);
     if (!is_of_use(kind, entry))
         return GOSSIP_OK;
-    if (table == NULL)
+    if (table == nullptr)
         return GOSSIP_ERR_PRUNED;
     floor->has_entries = true;
     added.space += kind == SALVAGED_LISTED ? LISTED : ROWS;
@@ -141,14 +140,14 @@ static int add_anchor(struct left_floor *floor, struct writer *blob)
     struct anchor anchor;
     int error = references_unpack_blob(floor->references, blob);
 
-    if (anchors == NULL)
+    if (anchors == nullptr)
         return GOSSIP_ERR_NOMEM;
     floor->anchors = anchors;
     if (error < 0 || !anchor_read(blob->data, blob->size, &anchor))
         return past_damage(error);
     anchor.certificate.data =
         arena_copy(&floor->arena, anchor.certificate.data, anchor.certificate.size);
-    if (anchor.certificate.data == NULL ||
+    if (anchor.certificate.data == nullptr ||
         roster_keep_author(&floor->roster, &floor->arena, &anchor.shown) < 0)
         return GOSSIP_ERR_NOMEM;
     anchors[floor->count++] = anchor;
@@ -169,8 +168,8 @@ static int note_id(void *context, const struct gossip_entry *entry)
 static int read_anchors(struct left_floor *floor, uint32_t space)
 {
     struct gossip_table *table = table_of(floor);
-    struct writer blob = {0};
-    struct writer ids = {0};
+    struct writer blob = {};
+    struct writer ids = {};
     int result = table->ops->scan(table, space, (const uint8_t *)"", 0, note_id, &ids);
 
     for (size_t at = 0; at < ids.size && result >= 0; at += GOSSIP_ID_SIZE) {
@@ -203,7 +202,7 @@ static int read_marks(struct left_floor *floor)
 
     floor->has_marks = error >= 0;
     if (!floor->has_marks)
-        *marks = (struct floor_marks){0};
+        *marks = (struct floor_marks){};
     for (size_t i = 0; i < floor->count; i++) {
         const struct anchor *anchor = &floor->anchors[i];
 
@@ -222,7 +221,7 @@ int left_floor_scan(struct left_floor *floor)
     struct gossip_table *old = floor->report->table;
     int error = GOSSIP_OK;
 
-    for (uint32_t space = SPACE_MARKS; old != NULL && space <= SPACE_REFERENCES && error >= 0;
+    for (uint32_t space = SPACE_MARKS; old != nullptr && space <= SPACE_REFERENCES && error >= 0;
          space++)
         error = past_damage(old->ops->scan(old, space, (const uint8_t *)"", 0, add_scanned, floor));
     return error;
@@ -235,9 +234,9 @@ int left_floor_read(struct left_floor *floor)
     if (!floor->has_entries)
         return GOSSIP_OK;
     error = save_waiting(floor);
-    if (error >= 0 && floor->references != NULL)
+    if (error >= 0 && floor->references != nullptr)
         error = past_damage(references_use(floor->references));
-    if (error >= 0 && floor->references != NULL)
+    if (error >= 0 && floor->references != nullptr)
         error = references_roster(floor->references, &floor->roster);
     if (error >= 0)
         error = read_anchors(floor, ROWS + SPACE_LASTS);
@@ -279,7 +278,7 @@ static struct blob_key piece_key(const uint8_t *author, uint64_t seq, struct pla
 /* Notes the link of an event, and those that its excerpt has. */
 static int note_piece(struct left_floor *floor, const struct excerpt *excerpt)
 {
-    size_t count = excerpt->links == NULL ? 0 : excerpt->link_count;
+    size_t count = excerpt->links == nullptr ? 0 : excerpt->link_count;
     uint8_t link[PROOF_LINK_SIZE];
     struct place place;
     int error = GOSSIP_OK;
@@ -298,7 +297,7 @@ static int note_piece(struct left_floor *floor, const struct excerpt *excerpt)
 
 static int note_pieces(struct left_floor *floor)
 {
-    struct kept_event event = {0};
+    struct kept_event event = {};
     int result = GOSSIP_OK;
 
     floor->has_pieces = true;
@@ -322,11 +321,11 @@ static int note_pieces(struct left_floor *floor)
  * links from the other kept events, as far as those exist. */
 static int mend_links(struct left_floor *floor, struct excerpt *excerpt, uint8_t *links)
 {
-    struct writer piece = {0};
+    struct writer piece = {};
     struct place place;
     int result = floor->has_pieces ? GOSSIP_OK : note_pieces(floor);
 
-    if (excerpt->links != NULL)
+    if (excerpt->links != nullptr)
         memcpy(links, excerpt->links, excerpt->link_count * PROOF_LINK_SIZE);
     excerpt->links = links;
     for (size_t i = 0; i < excerpt->link_count && result >= 0; i++) {
@@ -344,7 +343,7 @@ static int offer(struct left_floor *floor, struct take *take, const struct place
                  const struct excerpt *excerpt)
 {
     struct place before = take->place;
-    struct writer bytes = {0};
+    struct writer bytes = {};
     struct page_item item;
     struct excerpt read;
     struct place found;
@@ -368,7 +367,7 @@ static int offer(struct left_floor *floor, struct take *take, const struct place
 [[nodiscard]] static int save_event(struct left_floor *floor, struct take *take,
                                     struct kept_event *event)
 {
-    uint8_t links[GOSSIP_SEAL_EVERY * PROOF_LINK_SIZE] = {0};
+    uint8_t links[GOSSIP_SEAL_EVERY * PROOF_LINK_SIZE] = {};
     struct excerpt mended;
     int result = past_damage(kept_get(side_of(floor, ROWS), event));
 
@@ -389,7 +388,7 @@ static int offer(struct left_floor *floor, struct take *take, const struct place
  * only those that the old index lists. */
 static int choose_list(const struct left_floor *floor, struct kept *ret_list)
 {
-    struct place place = {0};
+    struct place place = {};
     uint64_t sum = 0;
     int result;
 
@@ -423,14 +422,14 @@ enum { PLACE_LOST, PLACE_SAVED, PLACE_EMPTY };
         return PLACE_EMPTY;
     if (result < 0)
         return result;
-    return take == NULL ? PLACE_LOST : save_event(floor, take, event);
+    return take == nullptr ? PLACE_LOST : save_event(floor, take, event);
 }
 
 /* Recovers all kept events, and counts them in the report. If take is NULL, all count as lost. */
 [[nodiscard]] static int save_events(struct left_floor *floor, struct take *take)
 {
     struct gossip_floor_recovery *report = floor->report;
-    struct kept_event event = {0};
+    struct kept_event event = {};
     struct kept list;
     int result = choose_list(floor, &list);
 
@@ -438,7 +437,8 @@ enum { PLACE_LOST, PLACE_SAVED, PLACE_EMPTY };
         result = save_place(floor, take, &event);
         report->kept += result == PLACE_SAVED;
         report->lost += result == PLACE_LOST;
-        if (result == PLACE_LOST && report->tell_lost != NULL && place_key(&event.place)[0] != '\0')
+        if (result == PLACE_LOST && report->tell_lost != nullptr &&
+            place_key(&event.place)[0] != '\0')
             report->tell_lost(report->context, place_key(&event.place));
     }
     kept_event_clear(&event);
@@ -461,7 +461,7 @@ static int install(struct left_floor *floor, struct take *take, size_t expected)
     marks->found = floor->marks.found;
     error = floor_install_accept(floor->gossip, take);
     if (error >= 0)
-        error = save_events(floor, knows_side ? take : NULL);
+        error = save_events(floor, knows_side ? take : nullptr);
     if (error < 0)
         return error;
     for (size_t i = 0; i < take->count; i++)
@@ -501,7 +501,7 @@ int left_floor_take(struct left_floor *floor, size_t expected)
     } else {
         take_destroy(floor->gossip->node, take);
         if (error >= 0)
-            error = save_events(floor, NULL);
+            error = save_events(floor, nullptr);
     }
     return error < 0 ? error : remove_waiting(floor);
 }

@@ -34,9 +34,9 @@ int renew_check_cluster(const struct gossip *gossip, const struct gossip_cluster
         error = next->renewal.generation == 0 ? GOSSIP_ERR_INVALID : renewals_check(node, next);
     if (error < 0)
         return error;
-    if (node->standing.end != NULL || node->has_left)
+    if (node->standing.end != nullptr || node->has_left)
         return node->has_left ? GOSSIP_ERR_LEFT : GOSSIP_ERR_EVICTED;
-    if (keyring_find(&node->keyring, &next->renewal) != NULL)
+    if (keyring_find(&node->keyring, &next->renewal) != nullptr)
         return GOSSIP_OK;
     for (size_t i = 0; i < node->peers.count && !force; i++) {
         if (holdings_takes_part(node->peers.items[i]) && holdings_is_too_old(node->peers.items[i]))
@@ -124,7 +124,7 @@ bool renew_may_lose_at(const struct gossip *gossip, size_t index)
     const struct gossip_node *node = gossip->node;
     const struct peer *peer = node->peers.items[index];
 
-    if (!holdings_takes_part(peer) || node->standing.end != NULL)
+    if (!holdings_takes_part(peer) || node->standing.end != nullptr)
         return false;
     if (node->forgotten.is_open)
         return forgotten_may_be_at(node, peer);
@@ -187,7 +187,7 @@ int renew_retire(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
         return GOSSIP_OK;
     /* Give each member that this key has admitted a certificate from the cluster's key. Otherwise
      * another eviction of the key, by a node that does not know them, would put them out. */
-    for (size_t i = 0; i < node->peers.count && error >= 0 && cluster != NULL; i++) {
+    for (size_t i = 0; i < node->peers.count && error >= 0 && cluster != nullptr; i++) {
         const struct peer *peer = node->peers.items[i];
 
         if (holdings_takes_part(peer) && peer->certificate.has_issuer &&
@@ -226,7 +226,7 @@ int gossip_renew_identity(struct gossip *gossip, const struct gossip_cluster *cl
 int renew_identity(struct gossip *gossip, const struct gossip_cluster *cluster, bool accepts_loss,
                    struct gossip_identity **ret_identity)
 {
-    struct gossip_identity *identity = NULL;
+    struct gossip_identity *identity = nullptr;
     int error = renew_check_node(gossip, accepts_loss);
 
     if (error >= 0)

@@ -49,7 +49,7 @@ struct verification {
     uint64_t faults;
 };
 
-enum { FAULTS_SHOWN = 1000 };
+constexpr int FAULTS_SHOWN = 1000;
 
 __attribute__((format(printf, 2, 3))) static void fault(struct verification *verification,
                                                         const char *format, ...)
@@ -58,7 +58,7 @@ __attribute__((format(printf, 2, 3))) static void fault(struct verification *ver
     va_list arguments;
 
     verification->faults++;
-    if (verification->report == NULL || verification->faults > FAULTS_SHOWN)
+    if (verification->report == nullptr || verification->faults > FAULTS_SHOWN)
         return;
     va_start(arguments, format);
     vsnprintf(line, sizeof(line), format, arguments);
@@ -71,7 +71,7 @@ static const char *name_of(const struct gossip_node *node, const struct author *
 {
     const struct certificate *certificate = members_certificate(node, author->stored.key);
 
-    return certificate == NULL ? "?" : certificate->name;
+    return certificate == nullptr ? "?" : certificate->name;
 }
 
 /* The part of a context's entry that counts: at most the last event before the cut. */
@@ -96,7 +96,7 @@ static int follow_context(struct verification *verification, const struct author
     while (frame_next(&entries, &entry)) {
         uint32_t other;
 
-        if (entry.id != NULL) {
+        if (entry.id != nullptr) {
             mention++;
             other = authors_find(&node->authors, entry.id);
             if (other == NO_AUTHOR || mention > author->stored.mentions ||
@@ -129,15 +129,15 @@ static int follow_context(struct verification *verification, const struct author
                                           const struct gossip_event_record *event)
 {
     const struct gossip_node *node = verification->gossip->node;
-    struct gossip_vclock stored = {0};
+    struct gossip_vclock stored = {};
     int error;
 
-    if ((event->seq % GOSSIP_CHECKPOINT_EVERY == 0) != (event->context != NULL)) {
+    if ((event->seq % GOSSIP_CHECKPOINT_EVERY == 0) != (event->context != nullptr)) {
         fault(verification, "%s:%llu: a checkpoint is missing or misplaced", name_of(node, author),
               (unsigned long long)event->seq);
         return GOSSIP_OK;
     }
-    if (event->context == NULL)
+    if (event->context == nullptr)
         return GOSSIP_OK;
     error = context_read(&node->contexts, event->context, event->context_size, &stored);
     if (error == GOSSIP_ERR_DAMAGED ||
@@ -165,7 +165,7 @@ static int note_keyed(struct verification *verification, const struct author *au
         struct keyed *grown = array_reserve(verification->keyed, &verification->keyed_capacity,
                                             verification->keyed_count + 1, sizeof(*grown));
 
-        if (grown == NULL)
+        if (grown == nullptr)
             return GOSSIP_ERR_NOMEM;
         verification->keyed = grown;
     }
@@ -204,7 +204,7 @@ static void tell_floor_fault(void *context, const struct author *author, uint64_
 {
     struct verification *verification = context;
 
-    if (author == NULL)
+    if (author == nullptr)
         fault(verification, "the floor: %s", text);
     else
         fault(verification, "%s:%llu: %s", name_of(verification->gossip->node, author),
@@ -221,7 +221,7 @@ static int begin_at_floor(struct verification *verification)
         const struct base *base = node->authors.items[i]->base;
         struct retraced *retraced = &verification->authors[i];
 
-        if (base == NULL)
+        if (base == nullptr)
             continue;
         retraced->chain = base->chain;
         retraced->sealed = true; /* Its excerpt has the seal. */
@@ -298,11 +298,11 @@ static int check_event(void *context, const struct gossip_record *record)
     if (memcmp(retraced->chain.hash, event->hash, GOSSIP_HASH_SIZE) != 0)
         fault(verification, "%s:%llu: its bytes do not give its hash", name_of(node, author),
               (unsigned long long)event->seq);
-    retraced->sealed = event->seal != NULL;
-    if (requires_seal && event->seal == NULL)
+    retraced->sealed = event->seal != nullptr;
+    if (requires_seal && event->seal == nullptr)
         fault(verification, "%s:%llu: a seal is required and missing", name_of(node, author),
               (unsigned long long)event->seq);
-    if (event->seal != NULL &&
+    if (event->seal != nullptr &&
         !seal_verify(node->crypto, retraced->chain.hash, author->stored.key, event->seal))
         fault(verification, "%s:%llu: its seal does not fit", name_of(node, author),
               (unsigned long long)event->seq);
@@ -381,7 +381,7 @@ static void check_certificate(struct verification *verification, const struct go
     if (certificate.has_issuer)
         has_issuer = members_issuer(node, certificate.issuer, GOSSIP_RIGHT_ADMIT, &issuer);
     if (!certificate_verify(node->crypto, &node->keyring, &certificate,
-                            has_issuer ? &issuer : NULL))
+                            has_issuer ? &issuer : nullptr))
         fault(verification, "certificate of %s: its signature does not fit", certificate.name);
 }
 
@@ -405,7 +405,7 @@ static void check_eviction(struct verification *verification, const struct gossi
     }
     if (eviction.has_issuer)
         has_issuer = members_issuer(node, eviction.issuer, GOSSIP_RIGHT_EVICT, &issuer);
-    if (!eviction_verify(node->crypto, &node->keyring, &eviction, has_issuer ? &issuer : NULL)) {
+    if (!eviction_verify(node->crypto, &node->keyring, &eviction, has_issuer ? &issuer : nullptr)) {
         fault(verification, "eviction %02x%02x...: its signature does not fit", record->id[0],
               record->id[1]);
         return;
@@ -502,7 +502,7 @@ static void check_cut(struct verification *verification, uint32_t number)
 static int check_index(struct verification *verification)
 {
     struct gossip_node *node = verification->gossip->node;
-    int fits = node->keys == NULL || verification->faults > 0 ? 1 : key_index_verify(node);
+    int fits = node->keys == nullptr || verification->faults > 0 ? 1 : key_index_verify(node);
 
     if (fits == 0)
         fault(verification, "the index of keys does not fit the events");
@@ -522,7 +522,7 @@ int gossip_verify(struct gossip *gossip, gossip_verify_report *report, void *con
     if (error < 0)
         return error; /* A node that is ahead of its store would report false faults. */
     verification.authors = calloc(verification.author_count + 1, sizeof(*verification.authors));
-    if (verification.authors == NULL)
+    if (verification.authors == nullptr)
         return GOSSIP_ERR_NOMEM;
     if (gossip->node->floor.exists)
         error = begin_at_floor(&verification);
@@ -545,11 +545,11 @@ int gossip_verify(struct gossip *gossip, gossip_verify_report *report, void *con
         check_records(&verification);
         for (uint32_t i = 0; i < verification.author_count; i++)
             check_cut(&verification, i);
-        if (verification.faults > FAULTS_SHOWN && report != NULL)
+        if (verification.faults > FAULTS_SHOWN && report != nullptr)
             report(context, "and more faults than are shown");
     }
     /* A row that cannot be read ends the check. The store says which row. */
-    if (error == GOSSIP_ERR_DAMAGED && report != NULL)
+    if (error == GOSSIP_ERR_DAMAGED && report != nullptr)
         report(context, store->ops->explain(store));
     for (size_t i = 0; i < verification.author_count; i++)
         gossip_vclock_clear(&verification.authors[i].context);
@@ -557,7 +557,7 @@ int gossip_verify(struct gossip *gossip, gossip_verify_report *report, void *con
     free(verification.keyed);
     if (error < 0)
         return error;
-    if (ret_events != NULL)
+    if (ret_events != nullptr)
         *ret_events = verification.events;
     return verification.faults > 0 ? GOSSIP_ERR_DAMAGED : GOSSIP_OK;
 }

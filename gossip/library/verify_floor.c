@@ -18,7 +18,7 @@ struct check {
 
 static void fault(const struct check *check, const char *text)
 {
-    check->report(check->context, NULL, 0, text);
+    check->report(check->context, nullptr, 0, text);
 }
 
 /* An excerpt may lack its seal only if its links lead up to a cut. */
@@ -29,7 +29,7 @@ static bool is_proven(struct check *check, const struct author *author,
     struct chain_owner owner = {node->identity->cluster, author->stored.key, author->stored.epoch};
     uint8_t hash[GOSSIP_HASH_SIZE];
 
-    if (excerpt->seal != NULL)
+    if (excerpt->seal != nullptr)
         return proven_check(&check->proven, node->crypto, &owner, excerpt);
     return author_is_contested(author, excerpt->seq + excerpt->link_count + 1) &&
            excerpt_follow(node->crypto, &owner, excerpt, 0, hash);
@@ -39,7 +39,7 @@ static bool is_proven(struct check *check, const struct author *author,
 static bool fits_mentions(const struct gossip_node *node, const struct author *author,
                           const struct base *base, const struct gossip_vclock *context)
 {
-    uint8_t hash[GOSSIP_HASH_SIZE] = {0};
+    uint8_t hash[GOSSIP_HASH_SIZE] = {};
 
     for (size_t i = 0; i < context->count && i < author->stored.mentions; i++) {
         const struct author *other = node->authors.items[mentions_get(&node->authors, author, i)];
@@ -89,7 +89,7 @@ static const char *judge_base(struct check *check, const struct author *author,
     if (!fits_mentions(node, author, base, context) ||
         (counts && !covers_frame(node, author, context, &last->frame)))
         return "the context at the floor does not fit this event";
-    return NULL;
+    return nullptr;
 }
 
 /* Checks that an anchor's second copy equals the first. Otherwise damage there would show only in a
@@ -98,7 +98,7 @@ static int check_copy(const struct check *check, const struct author *author,
                       const struct writer *anchor)
 {
     struct blob_key key = {SPACE_LASTS_AGAIN, author->stored.id, GOSSIP_ID_SIZE};
-    struct writer copy = {0};
+    struct writer copy = {};
     int found = blob_get(check->node->floor.table, key, &copy);
 
     if (found >= 0)
@@ -113,10 +113,10 @@ static int check_copy(const struct check *check, const struct author *author,
 static int check_base(struct check *check, const struct author *author)
 {
     const struct gossip_node *node = check->node;
-    const char *text = NULL;
-    struct writer blob = {0};
-    struct base base = {0};
-    struct gossip_vclock context = {0};
+    const char *text = nullptr;
+    struct writer blob = {};
+    struct base base = {};
+    struct gossip_vclock context = {};
     struct page_author shown;
     int error = floor_read_base(node->floor.table, author->stored.id, &base);
 
@@ -128,22 +128,22 @@ static int check_base(struct check *check, const struct author *author)
         text = judge_base(check, author, &base, &context, &shown.last);
     else if (error == GOSSIP_ERR_DAMAGED)
         text = "the state at the floor is missing or cannot be read";
-    if (error >= 0 && text == NULL) {
+    if (error >= 0 && text == nullptr) {
         error = check_copy(check, author, &blob);
         if (error == GOSSIP_ERR_DAMAGED)
             text = "the copy of the event at the floor is missing or differs";
     }
-    if (text != NULL)
+    if (text != nullptr)
         check->report(check->context, author, author->stored.floor, text);
     gossip_vclock_clear(&context);
     free(base.context.data);
     free(blob.data);
-    return text != NULL ? GOSSIP_OK : error;
+    return text != nullptr ? GOSSIP_OK : error;
 }
 
 static uint64_t hash_links_key(const uint8_t *author, const uint8_t *seal)
 {
-    _Static_assert((int)GOSSIP_ID_SIZE == (int)GOSSIP_SHORT_KEY_SIZE, "The id is the hash's key.");
+    static_assert(GOSSIP_ID_SIZE == GOSSIP_SHORT_KEY_SIZE, "The id is the hash's key.");
     return gossip_short_hash(author, seal, GOSSIP_SIGNATURE_SIZE);
 }
 
@@ -160,7 +160,8 @@ static const char *judge_kept(struct check *check, const struct author *author,
         return "another event is kept in its place";
     if (excerpt.seq > author->stored.floor && !author_is_contested(author, excerpt.seq))
         return "is kept, but lies above the floor";
-    return is_proven(check, author, &event->excerpt) ? NULL : "is kept, but does not fit its seal";
+    return is_proven(check, author, &event->excerpt) ? nullptr
+                                                     : "is kept, but does not fit its seal";
 }
 
 static int check_kept_event(struct check *check, struct kept_event *event)
@@ -171,12 +172,13 @@ static int check_kept_event(struct check *check, struct kept_event *event)
     int found = kept_get(kept_of(node), event);
     int error = found == 0 ? GOSSIP_ERR_DAMAGED : found;
 
-    if (error >= 0 && event->excerpt.seal != NULL && event->excerpt.link_count > 0) {
+    if (error >= 0 && event->excerpt.seal != nullptr && event->excerpt.link_count > 0) {
         check->links_sum += hash_links_key(event->excerpt.author, event->excerpt.seal);
         /* Links that another value has proven need no second read, unless a patch has its own. */
-        event->excerpt.links =
-            floor_is_patched(&node->floor) ? NULL : proven_links(&check->proven, &event->excerpt);
-        if (event->excerpt.links == NULL)
+        event->excerpt.links = floor_is_patched(&node->floor)
+                                   ? nullptr
+                                   : proven_links(&check->proven, &event->excerpt);
+        if (event->excerpt.links == nullptr)
             error = kept_get_links(kept_of(node), event);
     }
     if (error < 0 && error != GOSSIP_ERR_DAMAGED)
@@ -187,7 +189,7 @@ static int check_kept_event(struct check *check, struct kept_event *event)
     }
     if (error >= 0)
         text = judge_kept(check, node->authors.items[number], event);
-    if (text != NULL)
+    if (text != nullptr)
         check->report(check->context, node->authors.items[number], place_seq(&event->place), text);
     return GOSSIP_OK;
 }
@@ -211,7 +213,7 @@ static int count_users(void *context, const struct gossip_entry *entry)
 static int check_kept(struct check *check)
 {
     struct kept kept = kept_of(check->node);
-    struct kept_event event = {0};
+    struct kept_event event = {};
     uint64_t count = 0;
     int result = GOSSIP_OK;
 
@@ -237,7 +239,7 @@ static int check_marks(const struct check *check)
 {
     const struct gossip_node *node = check->node;
     const struct floor_marks *marks = &node->floor.marks;
-    int found = marks->has_leftovers ? 0 : kept_next_place(kept_spare(node), &(struct place){0});
+    int found = marks->has_leftovers ? 0 : kept_next_place(kept_spare(node), &(struct place){});
 
     if (marks->passed > marks->measured || marks->measured > node->delivery)
         fault(check, "its marks lie past the last delivery");
@@ -247,10 +249,8 @@ static int check_marks(const struct check *check)
 }
 
 /* Nothing to do: the store verifies the checksum of each entry that a scan visits. */
-static int pass_entry(void *context, const struct gossip_entry *entry)
+static int pass_entry(void *, const struct gossip_entry *)
 {
-    (void)context;
-    (void)entry;
     return 0;
 }
 
@@ -270,7 +270,7 @@ int verify_floor(struct gossip_node *node, verify_floor_report *report, void *co
     proven_clear(&check.proven);
     if (error >= 0)
         error = node->floor.table->ops->scan(node->floor.table, SPACE_AUDITS, (const uint8_t *)"",
-                                             0, pass_entry, NULL);
+                                             0, pass_entry, nullptr);
     if (error >= 0)
         error = check_marks(&check);
     if (error != GOSSIP_ERR_DAMAGED)
@@ -279,10 +279,8 @@ int verify_floor(struct gossip_node *node, verify_floor_report *report, void *co
     return GOSSIP_OK;
 }
 
-static int refuse_entry(void *context, const struct gossip_entry *entry)
+static int refuse_entry(void *, const struct gossip_entry *)
 {
-    (void)context;
-    (void)entry;
     return GOSSIP_ERR_DAMAGED;
 }
 
@@ -295,10 +293,11 @@ int verify_no_floor(struct gossip_node *node, verify_floor_report *report, void 
     struct gossip_table *table = node->floor.table;
     int error = GOSSIP_OK;
 
-    for (size_t i = 0; i < sizeof(spaces) / sizeof(spaces[0]) && table != NULL && error >= 0; i++)
-        error = table->ops->scan(table, spaces[i], (const uint8_t *)"", 0, refuse_entry, NULL);
+    for (size_t i = 0; i < sizeof(spaces) / sizeof(spaces[0]) && table != nullptr && error >= 0;
+         i++)
+        error = table->ops->scan(table, spaces[i], (const uint8_t *)"", 0, refuse_entry, nullptr);
     if (error != GOSSIP_ERR_DAMAGED)
         return error;
-    report(context, NULL, 0, "parts of one are stored, but no author has a floor");
+    report(context, nullptr, 0, "parts of one are stored, but no author has a floor");
     return GOSSIP_OK;
 }

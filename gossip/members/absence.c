@@ -10,7 +10,10 @@
 /* The meta record has, for each member that is away, its node id and the milliseconds. */
 static const char name[] = "away";
 
-enum { ENTRY_SIZE = GOSSIP_ID_SIZE + 8, ENTRIES_MAX = 32768, HOURS = 720, DAY_MS = 86400000 };
+constexpr int ENTRY_SIZE = GOSSIP_ID_SIZE + 8;
+constexpr int ENTRIES_MAX = 32768;
+constexpr int HOURS = 720;
+constexpr int DAY_MS = 86400000;
 
 uint64_t absence_ms(const struct gossip_node *node, const struct peer *peer)
 {
@@ -81,7 +84,7 @@ static uint64_t time_to_save(const struct gossip_node *node, const struct peer *
 {
     uint64_t ms = absence_ms(node, peer);
 
-    if (peer->state == GOSSIP_PEER_ALIVE || peer->end != NULL || peer->has_left ||
+    if (peer->state == GOSSIP_PEER_ALIVE || peer->end != nullptr || peer->has_left ||
         presence_is_reported(node, peer) || ms < absence_hour_ms(node))
         return 0;
     /* Past the limit, only `remove --silent-for` needs the time. So we round it down, and the saved
@@ -108,7 +111,7 @@ int absence_record(struct gossip_node *node, struct gossip_record *ret_record)
     struct writer writer = {.capacity = count * ENTRY_SIZE};
     bool has_changed = false;
 
-    if (node->absences_ms > node->now_ms || node->floor.table == NULL)
+    if (node->absences_ms > node->now_ms || node->floor.table == nullptr)
         return 0;
     for (size_t i = 0; i < count && !has_changed; i++)
         has_changed =
@@ -118,7 +121,7 @@ int absence_record(struct gossip_node *node, struct gossip_record *ret_record)
         return 0;
     }
     writer.data = arena_alloc(&node->batch.arena, writer.capacity);
-    if (writer.data == NULL)
+    if (writer.data == nullptr)
         return GOSSIP_ERR_NOMEM;
     for (size_t i = 0; i < count; i++) {
         const struct peer *peer = node->peers.items[i];
@@ -179,7 +182,7 @@ void absence_keep(struct gossip_node *node, const struct gossip_node *stale)
 
 bool absence_is_in(const struct gossip_meta_record *meta)
 {
-    return strcmp(meta->name, name) == 0 && meta->bytes != NULL;
+    return strcmp(meta->name, name) == 0 && meta->bytes != nullptr;
 }
 
 void absence_load(struct gossip_node *node, const struct gossip_meta_record *meta)

@@ -33,21 +33,21 @@
 static const struct signed_record *find_eviction(const struct gossip_node *node, const uint8_t *key,
                                                  const uint8_t *epoch, uint64_t *ret_cut)
 {
-    const struct signed_record *found = NULL;
+    const struct signed_record *found = nullptr;
     uint64_t least = 0;
     const struct signed_record *record;
     size_t place = 0;
 
     while ((record = records_next_about(&node->records, GOSSIP_SIGNED_EVICTION, key, &place)) !=
-           NULL) {
+           nullptr) {
         struct eviction eviction;
         uint64_t cut;
 
         if (!record_eviction(node->crypto, record, &eviction) ||
             memcmp(eviction.key, key, GOSSIP_KEY_SIZE) != 0)
             continue;
-        cut = epoch == NULL ? 1 : eviction_cut(&eviction, epoch);
-        if (cut != 0 && (found == NULL || cut < least)) {
+        cut = epoch == nullptr ? 1 : eviction_cut(&eviction, epoch);
+        if (cut != 0 && (found == nullptr || cut < least)) {
             found = record;
             least = cut;
         }
@@ -69,7 +69,7 @@ bool cuts_key_is_evicted(const struct gossip_node *node, const uint8_t key[GOSSI
 {
     uint64_t cut;
 
-    return find_eviction(node, key, NULL, &cut) != NULL;
+    return find_eviction(node, key, nullptr, &cut) != nullptr;
 }
 
 const struct signed_record *cuts_record(const struct gossip_node *node, const struct author *author)
@@ -77,8 +77,8 @@ const struct signed_record *cuts_record(const struct gossip_node *node, const st
     uint64_t cut;
 
     if (author->stored.cut == 0)
-        return NULL;
-    return author->proof != NULL
+        return nullptr;
+    return author->proof != nullptr
                ? author->proof
                : find_eviction(node, author->stored.key, author->stored.epoch, &cut);
 }
@@ -92,7 +92,7 @@ static bool hash_in_eviction(const struct gossip_node *node, const struct author
         find_eviction(node, author->stored.key, author->stored.epoch, &cut);
     struct eviction eviction;
 
-    if (record == NULL || !record_eviction(node->crypto, record, &eviction))
+    if (record == nullptr || !record_eviction(node->crypto, record, &eviction))
         return false;
     for (size_t i = 0; i < eviction.last_count; i++) {
         if (memcmp(eviction.last[i].epoch, author->stored.epoch, GOSSIP_EPOCH_SIZE) != 0)
@@ -120,7 +120,7 @@ bool cuts_vouch(const struct gossip_node *node, const struct author *author,
 
     if (author->stored.cut == 0)
         return false;
-    if (author->proof == NULL)
+    if (author->proof == nullptr)
         return eviction_vouches(node, author, hash);
     if (!record_proof(node->crypto, author->proof, &proof))
         return false;
@@ -128,7 +128,7 @@ bool cuts_vouch(const struct gossip_node *node, const struct author *author,
         return memcmp(proof.a.previous, hash, GOSSIP_HASH_SIZE) == 0;
     /* The branches differ already in the event at the cut. The proof has only hashes of that event,
      * so compute its hash from the link. */
-    if (link == NULL)
+    if (link == nullptr)
         return false;
     event_hash(node->crypto, &owner, author->stored.cut, hash, (uint32_t)get_fixed(link, 4),
                link + 4, next);
@@ -173,7 +173,7 @@ static bool hash_before_cut(const struct gossip_node *node, const struct author 
     memset(ret_hash, 0, GOSSIP_HASH_SIZE);
     if (author->stored.cut == 1)
         return true;
-    if (author->proof == NULL)
+    if (author->proof == nullptr)
         return hash_in_eviction(node, author, ret_hash);
     if (!record_proof(node->crypto, author->proof, &proof) ||
         memcmp(proof.a.previous, proof.b.previous, GOSSIP_HASH_SIZE) != 0)
@@ -213,7 +213,7 @@ static int settle(struct gossip_node *node, struct author *author)
         if (result < 0)
             return result;
     }
-    while (author->held_last != NULL && author->held_last->chain.seq >= cut)
+    while (author->held_last != nullptr && author->held_last->chain.seq >= cut)
         held_drop_last(&node->held, author);
     if (author->stored.have < cut)
         return GOSSIP_OK;
@@ -238,15 +238,15 @@ static int cut_author(struct gossip_node *node, struct author *author, uint64_t 
     int error = GOSSIP_OK;
 
     assert(cut >= 1 && (author->stored.cut == 0 || cut <= author->stored.cut));
-    if (author->proof != NULL) {
-        error = batch_save_signed(&node->batch, GOSSIP_SIGNED_PROOF, author->proof->id, NULL, 0);
+    if (author->proof != nullptr) {
+        error = batch_save_signed(&node->batch, GOSSIP_SIGNED_PROOF, author->proof->id, nullptr, 0);
         free(author->proof);
     }
     author->proof = proof;
-    if (error >= 0 && proof != NULL)
+    if (error >= 0 && proof != nullptr)
         error = node_save_record(node, proof);
     authors_set_cut(&node->authors, author, cut);
-    author->is_void = cut == 1 && proof == NULL;
+    author->is_void = cut == 1 && proof == nullptr;
     authors_mark_dirty(&node->authors, author->stored.number);
     author->has_cut_link = false;
     if (error >= 0)
@@ -256,14 +256,14 @@ static int cut_author(struct gossip_node *node, struct author *author, uint64_t 
     if (author->has_left)
         departure_review(node, author);
     author->cuts++;
-    if (proof != NULL && memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) == 0)
+    if (proof != nullptr && memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) == 0)
         issued_look_again(node);
     node->stats.contested += counted - author_have(author);
     if (counted > author_have(author))
         node->reports.cut_ms = node->now_ms;
     lower_waits(node, author);
     error = node_notice(node, GOSSIP_NOTICE_CUT, peers_find_key(&node->peers, author->stored.key),
-                        (struct gossip_dot){author->stored.number, cut}, proof != NULL);
+                        (struct gossip_dot){author->stored.number, cut}, proof != nullptr);
     if (error >= 0)
         error = taken_back_tell(node, author, counted);
     if (error < 0)
@@ -280,9 +280,9 @@ int cuts_review(struct gossip_node *node, uint32_t number)
     /* At the same cut an eviction replaces the proof, because every node has the eviction. */
     if (cut == 0 ||
         (author->stored.cut != 0 &&
-         (cut > author->stored.cut || (cut == author->stored.cut && author->proof == NULL))))
+         (cut > author->stored.cut || (cut == author->stored.cut && author->proof == nullptr))))
         return GOSSIP_OK;
-    return cut_author(node, author, cut, NULL);
+    return cut_author(node, author, cut, nullptr);
 }
 
 /* ---- Taking in. ---- */
@@ -319,8 +319,8 @@ static bool may_vouch_better(const struct gossip_node *node, const struct author
 {
     struct proof kept;
 
-    return author->proof != NULL && author->stored.cut == cut_told(proof) && !is_complete(author) &&
-           memcmp(author->proof->id, proof->id, GOSSIP_HASH_SIZE) != 0 &&
+    return author->proof != nullptr && author->stored.cut == cut_told(proof) &&
+           !is_complete(author) && memcmp(author->proof->id, proof->id, GOSSIP_HASH_SIZE) != 0 &&
            record_proof(node->crypto, author->proof, &kept) && kept.seq != author->stored.cut;
 }
 
@@ -329,7 +329,7 @@ static bool may_vouch_better(const struct gossip_node *node, const struct author
 static int exchange_proof(struct gossip_node *node, struct author *author,
                           struct signed_record *proof)
 {
-    int error = batch_save_signed(&node->batch, GOSSIP_SIGNED_PROOF, author->proof->id, NULL, 0);
+    int error = batch_save_signed(&node->batch, GOSSIP_SIGNED_PROOF, author->proof->id, nullptr, 0);
 
     free(author->proof);
     author->proof = proof;
@@ -343,8 +343,8 @@ static struct signed_record *copy_record(const uint8_t *bytes, size_t size, uint
 {
     struct signed_record *record = malloc(sizeof(*record) + size);
 
-    if (record == NULL)
-        return NULL;
+    if (record == nullptr)
+        return nullptr;
     memcpy(record->id, id, GOSSIP_HASH_SIZE);
     record->type = type;
     record->size = size;
@@ -364,16 +364,16 @@ enum gossip_verdict cuts_take_proof(struct gossip_node *node, const struct proof
 
     author_id(node->crypto, proof->key, proof->epoch, id);
     number = authors_find(&node->authors, id);
-    author = number == NO_AUTHOR ? NULL : node->authors.items[number];
-    is_better = author != NULL && may_vouch_better(node, author, proof);
+    author = number == NO_AUTHOR ? nullptr : node->authors.items[number];
+    is_better = author != nullptr && may_vouch_better(node, author, proof);
     /* Check this first: it is cheaper than two signatures. A proof that does not lower the cut is
      * useless. */
-    if (author != NULL && author->stored.cut != 0 && author->stored.cut <= cut_told(proof) &&
+    if (author != nullptr && author->stored.cut != 0 && author->stored.cut <= cut_told(proof) &&
         !is_better)
         return GOSSIP_DATAGRAM_DUPLICATE;
     if (!proof_verify(node->crypto, node->identity->cluster, proof, &cut))
         return GOSSIP_DATAGRAM_FORGED;
-    if (node->space.is_read_only || members_certificate(node, proof->key) == NULL)
+    if (node->space.is_read_only || members_certificate(node, proof->key) == nullptr)
         return GOSSIP_DATAGRAM_NO_ROOM; /* We ask again; certificates come by themselves. */
     if (number == NO_AUTHOR) {
         struct budget_origin origin = {.key = proof->key,
@@ -397,7 +397,7 @@ enum gossip_verdict cuts_take_proof(struct gossip_node *node, const struct proof
     if (MUSEUM(FIRST_COMES) && author->stored.cut != 0)
         return GOSSIP_DATAGRAM_DUPLICATE;
     record = copy_record(proof->bytes, proof->size, GOSSIP_SIGNED_PROOF, proof->id);
-    if (record == NULL)
+    if (record == nullptr)
         return no_room(GOSSIP_ERR_NOMEM, ret_error);
     if (is_better) {
         *ret_error = exchange_proof(node, author, record);
@@ -420,7 +420,7 @@ enum gossip_verdict cuts_take_eviction(struct gossip_node *node, struct wire_byt
 
     if (!eviction_read(node->crypto, bytes.data, bytes.size, &eviction))
         return GOSSIP_DATAGRAM_MALFORMED;
-    if (records_find(&node->records, eviction.id) != NULL)
+    if (records_find(&node->records, eviction.id) != nullptr)
         return GOSSIP_DATAGRAM_DUPLICATE;
     if (eviction.has_issuer) {
         has_issuer = members_issuer(node, eviction.issuer, GOSSIP_RIGHT_EVICT, &issuer);
@@ -429,7 +429,7 @@ enum gossip_verdict cuts_take_eviction(struct gossip_node *node, struct wire_byt
                             memcmp(eviction.key, node->identity->cluster, GOSSIP_KEY_SIZE) != 0))
             return GOSSIP_DATAGRAM_NO_ROOM;
     }
-    if (!eviction_verify(node->crypto, &node->keyring, &eviction, has_issuer ? &issuer : NULL))
+    if (!eviction_verify(node->crypto, &node->keyring, &eviction, has_issuer ? &issuer : nullptr))
         return renewals_miss(node, eviction.generation) ? GOSSIP_DATAGRAM_NO_ROOM
                                                         : GOSSIP_DATAGRAM_FORGED;
     if (node_saves_nothing(node))
@@ -442,7 +442,7 @@ enum gossip_verdict cuts_take_eviction(struct gossip_node *node, struct wire_byt
     if (*ret_error >= 0)
         *ret_error = revocations_judge(node, record);
     is_removal = memcmp(eviction.key, node->identity->cluster, GOSSIP_KEY_SIZE) == 0 &&
-                 members_certificate(node, eviction.key) == NULL;
+                 members_certificate(node, eviction.key) == nullptr;
     for (uint32_t i = 0; i < node->authors.count && *ret_error >= 0 && !is_removal; i++) {
         const struct author *author = node->authors.items[i];
 
@@ -484,7 +484,7 @@ enum gossip_verdict cuts_take_introduction(struct gossip_node *node,
     if (!cuts_is_waited_for(node, id))
         return GOSSIP_DATAGRAM_UNASKED;
     if (cuts_of_key(node, introduction->key, introduction->epoch) != 1 ||
-        node->space.is_read_only || members_certificate(node, introduction->key) == NULL)
+        node->space.is_read_only || members_certificate(node, introduction->key) == nullptr)
         return GOSSIP_DATAGRAM_NO_ROOM; /* Wait until the eviction is here. */
     *ret_error = cuts_add_author(node, introduction->key, introduction->epoch, &number);
     return GOSSIP_DATAGRAM_ACCEPTED;
@@ -524,7 +524,7 @@ int cuts_load_link(struct gossip_node *node, const struct gossip_meta_record *me
         cuts_link_name(author->stored.id, name);
         if (strcmp(meta->name, name) != 0)
             continue;
-        if (meta->bytes == NULL || meta->size != CUT_LINK_VALUE_SIZE)
+        if (meta->bytes == nullptr || meta->size != CUT_LINK_VALUE_SIZE)
             return GOSSIP_ERR_DAMAGED;
         /* Ignore the link if the cut has moved since. */
         if (get_fixed(meta->bytes, 8) == author->stored.cut) {
@@ -553,10 +553,10 @@ int cuts_load_proof(struct gossip_node *node, const struct gossip_signed_record 
     if (number == NO_AUTHOR)
         return GOSSIP_ERR_DAMAGED;
     author = node->authors.items[number];
-    if (author->proof != NULL || author->stored.cut != cut)
+    if (author->proof != nullptr || author->stored.cut != cut)
         return GOSSIP_ERR_DAMAGED;
     author->proof = copy_record(proof.bytes, proof.size, GOSSIP_SIGNED_PROOF, proof.id);
-    return author->proof == NULL ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
+    return author->proof == nullptr ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
 }
 
 int cuts_load_eviction(struct gossip_node *node, const struct gossip_signed_record *signed_record)
@@ -566,7 +566,7 @@ int cuts_load_eviction(struct gossip_node *node, const struct gossip_signed_reco
 
     if (!eviction_read(node->crypto, signed_record->bytes, signed_record->size, &eviction) ||
         memcmp(eviction.id, signed_record->id, GOSSIP_HASH_SIZE) != 0 ||
-        records_find(&node->records, eviction.id) != NULL)
+        records_find(&node->records, eviction.id) != nullptr)
         return GOSSIP_ERR_DAMAGED;
     return records_add(&node->records, node->crypto, eviction.bytes, eviction.size, &record);
 }
@@ -583,7 +583,7 @@ int cuts_check_loaded(struct gossip_node *node)
             !members_issuer(node, eviction.issuer, GOSSIP_RIGHT_EVICT, &issuer))
             return GOSSIP_ERR_DAMAGED;
         if (!eviction_verify(node->crypto, &node->keyring, &eviction,
-                             eviction.has_issuer ? &issuer : NULL))
+                             eviction.has_issuer ? &issuer : nullptr))
             return GOSSIP_ERR_DAMAGED;
     }
     for (size_t i = 0; i < node->authors.count; i++) {
@@ -592,12 +592,12 @@ int cuts_check_loaded(struct gossip_node *node)
         int error;
 
         /* A node keeps a proof only if it cuts lower than the evictions. */
-        if (author->proof != NULL ? evicted != 0 && evicted <= author->stored.cut
-                                  : evicted != author->stored.cut)
+        if (author->proof != nullptr ? evicted != 0 && evicted <= author->stored.cut
+                                     : evicted != author->stored.cut)
             return GOSSIP_ERR_DAMAGED;
         if (author->stored.cut == 0)
             continue;
-        author->is_void = author->stored.cut == 1 && author->proof == NULL;
+        author->is_void = author->stored.cut == 1 && author->proof == nullptr;
         error = settle(node, author);
         if (error < 0)
             return error;
@@ -619,9 +619,9 @@ int cuts_close(struct gossip_node *node, uint32_t number, bool *ret_links,
     if (result <= 0)
         return result < 0 ? result : GOSSIP_ERR_DAMAGED;
     *ret_links = false;
-    if (cuts_vouch(node, author, hash, NULL))
+    if (cuts_vouch(node, author, hash, nullptr))
         return 1;
-    if (author->proof == NULL)
+    if (author->proof == nullptr)
         return 0;
     result = cuts_link(node, number, ret_link);
     if (result <= 0)

@@ -24,9 +24,10 @@ static uint32_t peer_of(const struct gossip_node *node, struct author *author)
 bool *former_find(const struct gossip_node *node)
 {
     const struct gossip_author_record **latest = calloc(node->peers.count + 1, sizeof(*latest));
-    bool *is_former = latest == NULL ? NULL : calloc(node->authors.count + 1, sizeof(*is_former));
+    bool *is_former =
+        latest == nullptr ? nullptr : calloc(node->authors.count + 1, sizeof(*is_former));
 
-    for (uint32_t i = 0; is_former != NULL && i < node->authors.count; i++) {
+    for (uint32_t i = 0; is_former != nullptr && i < node->authors.count; i++) {
         const struct gossip_author_record *author = &node->authors.items[i]->stored;
         uint32_t peer = peer_of(node, node->authors.items[i]);
 
@@ -37,10 +38,10 @@ bool *former_find(const struct gossip_node *node)
         /* Of two epochs of one key, the later has mentioned more authors: all that the earlier one
          * had, and that epoch itself. */
         is_former[i] = former_is_member(node, node->peers.items[peer]) ||
-                       (latest[peer] != NULL && latest[peer]->mentions > author->mentions);
+                       (latest[peer] != nullptr && latest[peer]->mentions > author->mentions);
         if (is_former[i])
             continue;
-        if (latest[peer] != NULL)
+        if (latest[peer] != nullptr)
             is_former[latest[peer]->number] = true;
         latest[peer] = author;
     }

@@ -8,16 +8,14 @@
 #include "gossip/state/outbox.h"
 #include "gossip/state/rtt.h"
 
-enum {
-    BEHIND_PERIODS = 10,
-    STUCK_PERIODS = 30,
-    /* While events of other authors arrive, the one that we follow may only be waiting for its
-     * turn. Then it counts as stuck only after this longer time. */
-    STUCK_AT_LAST_PERIODS = 600,
-    /* The time between two exchanges adds at most this much to the wait. Otherwise a node that had
-     * slept would call its peer stuck at once. */
-    GAP_PERIODS = STUCK_PERIODS / 2,
-};
+constexpr int BEHIND_PERIODS = 10;
+constexpr int STUCK_PERIODS = 30;
+/* While events of other authors arrive, the one that we follow may only be waiting for its
+ * turn. Then it counts as stuck only after this longer time. */
+constexpr int STUCK_AT_LAST_PERIODS = 600;
+/* The time between two exchanges adds at most this much to the wait. Otherwise a node that had
+ * slept would call its peer stuck at once. */
+constexpr int GAP_PERIODS = STUCK_PERIODS / 2;
 
 static uint64_t periods(const struct gossip_node *node, const struct peer *peer, uint64_t count)
 {
@@ -45,10 +43,11 @@ static bool stands_still(const struct gossip_node *node, const struct peer *peer
 static bool is_theirs_open(const struct gossip_node *node, const struct peer *peer)
 {
     const struct lack *lack = &peer->holdings.theirs;
-    const struct author *author = lack->seq == 0 ? NULL : authors_get(&node->authors, lack->author);
+    const struct author *author =
+        lack->seq == 0 ? nullptr : authors_get(&node->authors, lack->author);
     uint64_t rounds = STUCK_PERIODS + 3 * (node->peers.count - node->peers.out_count);
 
-    if (author == NULL || author_is_contested(author, lack->seq))
+    if (author == nullptr || author_is_contested(author, lack->seq))
         return false;
     return gossip_vclock_get(&peer->holdings.clock, author->stored.number) < lack->seq &&
            node->now_ms - lack->seen_ms <
@@ -110,7 +109,7 @@ void lacks_note(struct gossip_node *node, struct peer *peer, const uint8_t id[GO
                 uint64_t has, bool is_cut)
 {
     const struct author *author = authors_get(&node->authors, id);
-    uint64_t have = author == NULL ? 0 : author_have(author);
+    uint64_t have = author == nullptr ? 0 : author_have(author);
     struct holdings *holdings = &peer->holdings;
     struct lack now = {.seq = author_missing(author, has),
                        .has = have,
@@ -193,7 +192,7 @@ enum gossip_progress lacks_judge_ours(const struct gossip_node *node, const stru
     if (!is_ours_open(node, &lack))
         return GOSSIP_PROGRESS_CAUGHT_UP;
     author = authors_get(&node->authors, lack.author);
-    if (floor_is_taking(&node->floor) || (author != NULL && author_have(author) > lack.has))
+    if (floor_is_taking(&node->floor) || (author != nullptr && author_have(author) > lack.has))
         lack.waited_ms = 0;
     return judge(node, peer, &lack, node->pulls.pulled_ms);
 }
@@ -256,7 +255,7 @@ enum gossip_gap lacks_noted_gap(const struct gossip_node *node, const struct pee
                                                              : GOSSIP_GAP_TAKING;
     if (!is_gap_open(node, peer))
         return GOSSIP_GAP_NONE;
-    if (node_keeps_events(node) && node->floor.table == NULL)
+    if (node_keeps_events(node) && node->floor.table == nullptr)
         return GOSSIP_GAP_UNABLE;
     return peer->holdings.gap.state;
 }

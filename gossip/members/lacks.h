@@ -11,7 +11,7 @@
 #include "gossip/state/state.h"
 
 /* A fork that can be proven is proven within a few round trips, well within this time. */
-enum { PROOF_PERIODS = 30 };
+constexpr int PROOF_PERIODS = 30;
 
 /* An exchange shows that peer has so many events of an author, and whether it has a cut there. */
 void lacks_note(struct gossip_node *node, struct peer *peer, const uint8_t id[GOSSIP_ID_SIZE],

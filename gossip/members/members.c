@@ -48,7 +48,7 @@ int members_add(struct gossip_node *node, const struct certificate *certificate)
     struct peer *peer;
     int error = GOSSIP_OK;
 
-    if (records_find(&node->records, certificate->id) == NULL) {
+    if (records_find(&node->records, certificate->id) == nullptr) {
         error = records_add(&node->records, node->crypto, certificate->bytes, certificate->size,
                             &record);
         if (error < 0)
@@ -56,8 +56,8 @@ int members_add(struct gossip_node *node, const struct certificate *certificate)
     }
     if (members_is_self(node, certificate->key)) {
         renewals_note_own(node, certificate);
-        coverage_note(node, NULL, certificate);
-        return standing_note_right(node, NULL, certificate);
+        coverage_note(node, nullptr, certificate);
+        return standing_note_right(node, nullptr, certificate);
     }
     if (number == NO_PEER) {
         error = peers_add(&node->peers, certificate, &number);
@@ -80,12 +80,12 @@ static bool has_namesake(const struct gossip_node *node, const struct certificat
     const struct certificate *own = &node->identity->certificate;
 
     if (certificate->name[0] == '\0' || members_is_self(node, certificate->key) ||
-        standing_end(node, certificate->key) != NULL)
+        standing_end(node, certificate->key) != nullptr)
         return false;
     for (size_t i = 0; i < node->peers.count; i++) {
         const struct certificate *other = &node->peers.items[i]->certificate;
 
-        if (node->peers.items[i]->end == NULL && strcmp(other->name, certificate->name) == 0 &&
+        if (node->peers.items[i]->end == nullptr && strcmp(other->name, certificate->name) == 0 &&
             memcmp(other->key, certificate->key, GOSSIP_KEY_SIZE) != 0)
             return true;
     }
@@ -94,10 +94,10 @@ static bool has_namesake(const struct gossip_node *node, const struct certificat
 
 static int admit(struct gossip_node *node, const struct certificate *certificate)
 {
-    bool is_known = members_certificate(node, certificate->key) != NULL;
+    bool is_known = members_certificate(node, certificate->key) != nullptr;
     int error;
 
-    if (records_find(&node->records, certificate->id) != NULL)
+    if (records_find(&node->records, certificate->id) != nullptr)
         return GOSSIP_OK;
     error = batch_save_signed(&node->batch, GOSSIP_SIGNED_CERTIFICATE, certificate->id,
                               certificate->bytes, certificate->size);
@@ -117,11 +117,11 @@ static int admit(struct gossip_node *node, const struct certificate *certificate
         return GOSSIP_OK;
     node_hearing_changed(node);
     error = node_notice(node, GOSSIP_NOTICE_MEMBER, peers_find_key(&node->peers, certificate->key),
-                        (struct gossip_dot){0}, peer_key_digits(certificate));
+                        (struct gossip_dot){}, peer_key_digits(certificate));
     if (error < 0 || !has_namesake(node, certificate))
         return error;
     return node_notice(node, GOSSIP_NOTICE_NAMESAKE, peers_find_key(&node->peers, certificate->key),
-                       (struct gossip_dot){0}, peer_key_digits(certificate));
+                       (struct gossip_dot){}, peer_key_digits(certificate));
 }
 
 const struct certificate *members_certificate(const struct gossip_node *node, const uint8_t *key)
@@ -130,7 +130,7 @@ const struct certificate *members_certificate(const struct gossip_node *node, co
 
     if (peer != NO_PEER)
         return &node->peers.items[peer]->certificate;
-    return members_is_self(node, key) ? &node->identity->certificate : NULL;
+    return members_is_self(node, key) ? &node->identity->certificate : nullptr;
 }
 
 bool members_issuer(const struct gossip_node *node, const uint8_t *key, uint32_t right,
@@ -140,7 +140,7 @@ bool members_issuer(const struct gossip_node *node, const uint8_t *key, uint32_t
     size_t place = 0;
 
     while ((record = records_next_about(&node->records, GOSSIP_SIGNED_CERTIFICATE, key, &place)) !=
-           NULL) {
+           nullptr) {
         if (record_certificate(node->crypto, record, ret_issuer) && !ret_issuer->has_issuer &&
             (ret_issuer->rights & right) != 0 && memcmp(ret_issuer->key, key, GOSSIP_KEY_SIZE) == 0)
             return true;
@@ -171,11 +171,11 @@ enum gossip_verdict members_admit(struct gossip_node *node, struct wire_bytes by
 
     if (!certificate_read(node->crypto, bytes.data, bytes.size, &certificate))
         return GOSSIP_DATAGRAM_MALFORMED;
-    if (records_find(&node->records, certificate.id) == NULL) {
+    if (records_find(&node->records, certificate.id) == nullptr) {
         if (!has_room_for(node, certificate.key))
             return GOSSIP_DATAGRAM_NO_ROOM;
         if (certificate.has_issuer) {
-            if (issuer_bytes.data != NULL) {
+            if (issuer_bytes.data != nullptr) {
                 if (!certificate_read(node->crypto, issuer_bytes.data, issuer_bytes.size, &issuer))
                     return GOSSIP_DATAGRAM_MALFORMED;
                 has_issuer = true;
@@ -192,7 +192,7 @@ enum gossip_verdict members_admit(struct gossip_node *node, struct wire_bytes by
                 return no_room(takes, ret_error);
         }
         if (!certificate_verify(node->crypto, &node->keyring, &certificate,
-                                has_issuer ? &issuer : NULL))
+                                has_issuer ? &issuer : nullptr))
             return renewals_miss(node, has_issuer ? issuer.generation : certificate.generation)
                        ? GOSSIP_DATAGRAM_NO_ROOM
                        : GOSSIP_DATAGRAM_FORGED;
@@ -231,5 +231,5 @@ enum gossip_verdict members_introduced(struct gossip_node *node,
 const struct certificate *members_issuer_of(const struct gossip_node *node,
                                             const struct certificate *certificate)
 {
-    return certificate->has_issuer ? members_certificate(node, certificate->issuer) : NULL;
+    return certificate->has_issuer ? members_certificate(node, certificate->issuer) : nullptr;
 }

@@ -6,22 +6,20 @@
 #include "gossip/state/pace.h"
 #include "gossip/state/rtt.h"
 
-enum {
-    OPEN_MS = 150000,  /* A path that stays open for so long has no usual NAT. */
-    YOUTH_MS = 240000, /* For so long, no path has been idle long enough to show that. */
-    LAPSES_OF_NAT = 2,
-    LAPSES_APART_MS = 1800000,
-    LAPSES_KEPT_MS = 86400000,
-    VAIN_TESTS_MAX = 8,
-    TESTS_APART_PERIODS = 3,
-};
+constexpr int OPEN_MS = 150000;  /* A path that stays open for so long has no usual NAT. */
+constexpr int YOUTH_MS = 240000; /* For so long, no path has been idle long enough to show that. */
+constexpr int LAPSES_OF_NAT = 2;
+constexpr int LAPSES_APART_MS = 1800000;
+constexpr int LAPSES_KEPT_MS = 86400000;
+constexpr int VAIN_TESTS_MAX = 8;
+constexpr int TESTS_APART_PERIODS = 3;
 
 const struct peer *nat_gateway(const struct gossip_node *node)
 {
     const struct peer *gateway =
-        node->nat.has_gateway ? node->peers.items[node->nat.gateway] : NULL;
+        node->nat.has_gateway ? node->peers.items[node->nat.gateway] : nullptr;
 
-    return gateway != NULL && peer_is_there(gateway) ? gateway : NULL;
+    return gateway != nullptr && peer_is_there(gateway) ? gateway : nullptr;
 }
 
 bool nat_has_lapses(const struct gossip_node *node)
@@ -66,7 +64,7 @@ static bool is_behind_gateway(const struct gossip_node *node, const struct peer 
 {
     const struct peer *gateway = nat_gateway(node);
 
-    return gateway != NULL && gateway != peer && (gateway->in_step || gateway->is_following) &&
+    return gateway != nullptr && gateway != peer && (gateway->in_step || gateway->is_following) &&
            !presence_are_apart(gateway, peer);
 }
 
@@ -87,7 +85,7 @@ bool nat_any_may_be_closed(const struct gossip_node *node)
 {
     const struct peer *gateway = nat_gateway(node);
 
-    for (size_t i = 0; i < node->peers.met_count && gateway != NULL; i++) {
+    for (size_t i = 0; i < node->peers.met_count && gateway != nullptr; i++) {
         const struct peer *peer = node->peers.items[node->peers.met[i]];
 
         if (peer != gateway && peer_is_there(peer) && nat_may_be_closed(node, peer))
@@ -129,7 +127,7 @@ bool nat_is_reported(const struct gossip_node *node, const struct peer *peer)
 
 bool nat_is_expected(const struct gossip_node *node)
 {
-    for (size_t i = 0; i < node->peers.met_count && nat_gateway(node) != NULL; i++) {
+    for (size_t i = 0; i < node->peers.met_count && nat_gateway(node) != nullptr; i++) {
         const struct peer *peer = node->peers.items[node->peers.met[i]];
 
         if (peer->state != GOSSIP_PEER_ALIVE || !nat_may_be_closed(node, peer))
@@ -159,7 +157,7 @@ uint64_t nat_keepalive_ms(const struct gossip_node *node)
     const struct peer *gateway = nat_gateway(node);
     uint64_t due_ms;
 
-    if (gateway == NULL || !may_cross_nat(node, gateway) || node->lasting.without != 0)
+    if (gateway == nullptr || !may_cross_nat(node, gateway) || node->lasting.without != 0)
         return UINT64_MAX;
     due_ms = gateway->sent_ms + most(node->nat.open_ms, KEEP_LEAST_MS + KEEP_LEAST_MS / 8);
     return may_have_nat(node, due_ms) ? due_ms : UINT64_MAX;

@@ -12,17 +12,15 @@
  * complete before any certificate is. */
 static const char prefix[] = "renewal ";
 
-enum {
-    NAME_SIZE = sizeof(prefix) + 2 * (size_t)GOSSIP_ID_SIZE,
-    WITH_SECRET_SIZE = RENEWAL_SIZE + GOSSIP_CLUSTER_SECRET_SIZE,
-};
+constexpr int NAME_SIZE = sizeof(prefix) + 2 * (size_t)GOSSIP_ID_SIZE;
+constexpr int WITH_SECRET_SIZE = RENEWAL_SIZE + GOSSIP_CLUSTER_SECRET_SIZE;
 
 static int add(struct gossip_node *node, const struct renewal *renewal, const uint8_t *secret,
                struct keyring_entry **ret_entry)
 {
     int error = keyring_add(node->crypto, &node->keyring, renewal, ret_entry);
 
-    if (error < 0 || secret == NULL || (*ret_entry)->has_secret)
+    if (error < 0 || secret == nullptr || (*ret_entry)->has_secret)
         return error;
     keyring_set_secret(node->crypto, &node->keyring, *ret_entry, secret);
     (*ret_entry)->is_saved = false;
@@ -39,7 +37,7 @@ int renewals_start(struct gossip_node *node)
 
     node->keyring.cluster = identity->cluster;
     memcpy(first.key, identity->cluster, GOSSIP_KEY_SIZE);
-    error = add(node, &first, is_renewed ? NULL : identity->gate, &entry);
+    error = add(node, &first, is_renewed ? nullptr : identity->gate, &entry);
     return error < 0 || !is_renewed ? error : add(node, &identity->renewal, identity->gate, &entry);
 }
 
@@ -52,16 +50,16 @@ int renewals_load_meta(struct gossip_node *node, const struct gossip_meta_record
 
     if (strncmp(meta->name, prefix, sizeof(prefix) - 1) != 0)
         return GOSSIP_OK;
-    if (meta->bytes == NULL || (meta->size != RENEWAL_SIZE && meta->size != WITH_SECRET_SIZE))
+    if (meta->bytes == nullptr || (meta->size != RENEWAL_SIZE && meta->size != WITH_SECRET_SIZE))
         return GOSSIP_ERR_DAMAGED;
-    secret = meta->size == WITH_SECRET_SIZE ? meta->bytes + RENEWAL_SIZE : NULL;
+    secret = meta->size == WITH_SECRET_SIZE ? meta->bytes + RENEWAL_SIZE : nullptr;
     if (!renewal_read(node->crypto, meta->bytes, RENEWAL_SIZE, &renewal) ||
         !renewal_is_signed(node->crypto, node->identity->cluster, &renewal) ||
-        (secret != NULL && !renewal_has_secret(node->crypto, &renewal, secret)))
+        (secret != nullptr && !renewal_has_secret(node->crypto, &renewal, secret)))
         return GOSSIP_ERR_DAMAGED;
     error = add(node, &renewal, secret, &entry);
     if (error >= 0)
-        entry->is_saved = secret != NULL || !entry->has_secret;
+        entry->is_saved = secret != nullptr || !entry->has_secret;
     return error;
 }
 
@@ -72,8 +70,8 @@ int renewals_load_record(struct gossip_node *node, const struct gossip_signed_re
 
     if (!renewal_read(node->crypto, record->bytes, record->size, &renewal) ||
         memcmp(renewal.id, record->id, GOSSIP_HASH_SIZE) != 0 ||
-        keyring_find(&node->keyring, &renewal) == NULL ||
-        records_find(&node->records, renewal.id) != NULL)
+        keyring_find(&node->keyring, &renewal) == nullptr ||
+        records_find(&node->records, renewal.id) != nullptr)
         return GOSSIP_ERR_DAMAGED;
     return records_add(&node->records, node->crypto, renewal.bytes, RENEWAL_SIZE, &added);
 }
@@ -82,7 +80,7 @@ void renewals_loaded(struct gossip_node *node)
 {
     struct keyring_entry *entry = keyring_find(&node->keyring, &node->identity->renewal);
 
-    if (entry != NULL && entry->renewal.generation > 0)
+    if (entry != nullptr && entry->renewal.generation > 0)
         entry->is_withheld = !entry->is_saved;
 }
 
@@ -120,7 +118,7 @@ int renewals_release(struct gossip_node *node, uint32_t generation)
 static bool is_in_set(const struct gossip_node *node, const struct keyring_entry *entry)
 {
     return entry->renewal.generation == 0 ||
-           records_find(&node->records, entry->renewal.id) != NULL;
+           records_find(&node->records, entry->renewal.id) != nullptr;
 }
 
 /* A renewal joins our signed records only after all earlier renewals. So an exported archive always
@@ -129,7 +127,7 @@ static bool may_enter_set(const struct gossip_node *node, const struct keyring_e
 {
     const struct keyring_entry *parent = keyring_parent(&node->keyring, entry);
 
-    return !is_in_set(node, entry) && parent != NULL && is_in_set(node, parent);
+    return !is_in_set(node, entry) && parent != nullptr && is_in_set(node, parent);
 }
 
 static int enter_set(struct gossip_node *node, const struct renewal *renewal)
@@ -165,24 +163,25 @@ enum gossip_verdict renewals_take(struct gossip_node *node, const struct renewal
     uint32_t known = keyring_generation(&node->keyring);
     int error;
 
-    if (secret != NULL && !renewal_has_secret(node->crypto, renewal, secret))
+    if (secret != nullptr && !renewal_has_secret(node->crypto, renewal, secret))
         return GOSSIP_DATAGRAM_FORGED;
-    if (entry != NULL && (secret == NULL || entry->has_secret))
+    if (entry != nullptr && (secret == nullptr || entry->has_secret))
         return GOSSIP_DATAGRAM_DUPLICATE;
     if (node->space.is_read_only ||
-        (entry == NULL && !keyring_has(&node->keyring, renewal->generation - 1, renewal->signer)))
+        (entry == nullptr &&
+         !keyring_has(&node->keyring, renewal->generation - 1, renewal->signer)))
         return GOSSIP_DATAGRAM_NO_ROOM;
     if (!renewal_is_signed(node->crypto, node->identity->cluster, renewal))
         return GOSSIP_DATAGRAM_FORGED;
     error = add(node, renewal, secret, &entry);
     if (error == GOSSIP_ERR_LIMIT)
         return GOSSIP_DATAGRAM_REFUSED;
-    if (error >= 0 && secret != NULL)
+    if (error >= 0 && secret != nullptr)
         entry->is_withheld = true;
     if (error >= 0)
         error = renewals_save(node);
     if (error >= 0 && renewal->generation > known)
-        error = node_notice(node, GOSSIP_NOTICE_RENEWED, NO_PEER, (struct gossip_dot){0},
+        error = node_notice(node, GOSSIP_NOTICE_RENEWED, NO_PEER, (struct gossip_dot){},
                             renewal->generation);
     if (renewal->generation >= node->keyring.missed_generation)
         node->keyring.missed_generation = 0;

@@ -7,7 +7,7 @@
 
 #include "gossip/state/state.h"
 
-enum { REPORT_ROUND_MS = 60000 };
+constexpr int REPORT_ROUND_MS = 60000;
 
 /* The longest time between two questions about a member that we do not hear. */
 uint64_t report_rounds_pause_ms(const struct gossip_node *node, const struct peer *member);

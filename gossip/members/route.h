@@ -7,7 +7,8 @@
 
 #include "gossip/state/state.h"
 
-enum { ROUTE_HOPS = 32, ROUTE_SIZE = 1 + 2 * GOSSIP_ID_SIZE + 8 + 8 };
+constexpr int ROUTE_HOPS = 32;
+constexpr int ROUTE_SIZE = 1 + 2 * GOSSIP_ID_SIZE + 8 + 8;
 
 /* The header of such a message. */
 struct route {

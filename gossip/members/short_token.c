@@ -23,7 +23,7 @@ static void hash_text(const struct gossip_node *node, const char *text,
  * pruning keeps the hash and context of just that event. */
 static bool is_last(const struct author *author, const struct token_entry *entry)
 {
-    return entry != NULL && entry->seq == author->stored.have &&
+    return entry != nullptr && entry->seq == author->stored.have &&
            !author_is_contested(author, entry->seq) &&
            memcmp(entry->head, author->stored.head_hash, TOKEN_HEAD_SIZE) == 0;
 }
@@ -33,13 +33,13 @@ static bool is_last(const struct author *author, const struct token_entry *entry
 static const struct author *choose_base(const struct gossip_node *node, const struct token *token,
                                         const bool *is_former)
 {
-    const struct author *base = NULL;
+    const struct author *base = nullptr;
 
     for (size_t i = node->authors.count; i-- > 0;) {
         const struct author *author = node->authors.items[node->authors.by_id[i]];
 
         if (is_former[author->stored.number] &&
-            (base == NULL || author->stored.mentions > base->stored.mentions) &&
+            (base == nullptr || author->stored.mentions > base->stored.mentions) &&
             is_last(author, token_find(token, author->stored.id)))
             base = author;
     }
@@ -59,7 +59,7 @@ static bool list_differences(const struct authors *authors, const struct token *
     for (size_t i = 0; i < authors->count; i++) {
         const struct author *author = authors->items[authors->by_id[i]];
         uint64_t named = gossip_vclock_get(context, author->stored.number);
-        struct token_entry entry = {0};
+        struct token_entry entry = {};
 
         memcpy(entry.id, author->stored.id, TOKEN_ID_SIZE);
         if (i > 0 &&
@@ -83,12 +83,13 @@ int short_token_make(struct gossip_node *node, const struct token *token, const 
 {
     struct token listed = {
         .entries = malloc((token->count + node->authors.count) * sizeof(*listed.entries))};
-    bool *is_former = listed.entries == NULL ? NULL : former_find(node);
-    const struct author *base = is_former == NULL ? NULL : choose_base(node, token, is_former);
-    const struct gossip_vclock *context = NULL;
-    int error = is_former == NULL ? GOSSIP_ERR_NOMEM : GOSSIP_ERR_NOT_FOUND;
+    bool *is_former = listed.entries == nullptr ? nullptr : former_find(node);
+    const struct author *base =
+        is_former == nullptr ? nullptr : choose_base(node, token, is_former);
+    const struct gossip_vclock *context = nullptr;
+    int error = is_former == nullptr ? GOSSIP_ERR_NOMEM : GOSSIP_ERR_NOT_FOUND;
 
-    if (base != NULL)
+    if (base != nullptr)
         error = context_of(&node->contexts, base->stored.number, base->stored.have, &context);
     if (error >= 0 && !list_differences(&node->authors, token, context, is_former, &listed))
         error = GOSSIP_ERR_NOT_FOUND;
@@ -96,7 +97,7 @@ int short_token_make(struct gossip_node *node, const struct token *token, const 
         memcpy(listed.base.id, base->stored.id, TOKEN_ID_SIZE);
         hash_text(node, text, listed.hash);
         *ret_text = token_encode_short(node->identity->cluster, &listed);
-        error = *ret_text == NULL ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
+        error = *ret_text == nullptr ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
     }
     free(is_former);
     token_clear(&listed);
@@ -106,7 +107,7 @@ int short_token_make(struct gossip_node *node, const struct token *token, const 
 void short_token_write(struct gossip_node *node, struct token_entry *entries, size_t count,
                        size_t long_max, char *ret_text)
 {
-    char *text = NULL;
+    char *text = nullptr;
 
     token_encode_into(TOKEN_CURSOR, node->identity->cluster, entries, count, ret_text);
     /* The caller cannot handle an error. If shortening fails, the long form stays, which means the
@@ -132,7 +133,7 @@ static int find_head(const struct gossip_node *node, const struct author *author
     memcpy(entry->id, author->stored.id, TOKEN_ID_SIZE);
     if (entry->seq == author->stored.have)
         memcpy(entry->head, author->stored.head_hash, TOKEN_HEAD_SIZE);
-    else if (author->base != NULL && entry->seq == author->base->chain.seq)
+    else if (author->base != nullptr && entry->seq == author->base->chain.seq)
         memcpy(entry->head, author->base->chain.hash, TOKEN_HEAD_SIZE);
     else
         return node_keeps_events(node) ? events_read(&node->contexts, author->stored.number,
@@ -143,12 +144,13 @@ static int find_head(const struct gossip_node *node, const struct author *author
 
 static const struct author *find_base(const struct authors *authors, const struct token *token)
 {
-    uint8_t id[GOSSIP_ID_SIZE] = {0};
+    uint8_t id[GOSSIP_ID_SIZE] = {};
     size_t place = authors_place(authors, memcpy(id, token->base.id, TOKEN_ID_SIZE));
     const struct author *author =
-        place < authors->count ? authors->items[authors->by_id[place]] : NULL;
+        place < authors->count ? authors->items[authors->by_id[place]] : nullptr;
 
-    return author != NULL && memcmp(author->stored.id, id, TOKEN_ID_SIZE) == 0 ? author : NULL;
+    return author != nullptr && memcmp(author->stored.id, id, TOKEN_ID_SIZE) == 0 ? author
+                                                                                  : nullptr;
 }
 
 int short_token_has_base(struct gossip_node *node, const struct token *token)
@@ -157,9 +159,9 @@ int short_token_has_base(struct gossip_node *node, const struct token *token)
     struct token_entry stored = token->base;
     int error;
 
-    if (author != NULL && author_is_contested(author, stored.seq))
+    if (author != nullptr && author_is_contested(author, stored.seq))
         return GOSSIP_ERR_NOT_FOUND;
-    if (author == NULL || author->stored.have < stored.seq)
+    if (author == nullptr || author->stored.have < stored.seq)
         return 0;
     error = find_head(node, author, &stored);
     return error < 0 ? error : memcmp(stored.head, token->base.head, TOKEN_HEAD_SIZE) == 0;
@@ -173,15 +175,15 @@ static int add_context(const struct gossip_node *node, const struct token *token
     int error = GOSSIP_OK;
 
     whole->entries = calloc(token->count + context->count, sizeof(*whole->entries));
-    if (whole->entries == NULL)
+    if (whole->entries == nullptr)
         return GOSSIP_ERR_NOMEM;
     whole->count = token->count;
     memcpy(whole->entries, token->entries, token->count * sizeof(*token->entries));
     for (size_t i = 0; i < context->count && error >= 0; i++) {
         const struct author *author = node->authors.items[context->authors[i]];
 
-        if (token_find(token, author->stored.id) != NULL ||
-            token_find(&unseen, author->stored.id) != NULL)
+        if (token_find(token, author->stored.id) != nullptr ||
+            token_find(&unseen, author->stored.id) != nullptr)
             continue;
         whole->entries[whole->count].seq = context->counters[i];
         error = find_head(node, author, &whole->entries[whole->count++]);
@@ -192,24 +194,24 @@ static int add_context(const struct gossip_node *node, const struct token *token
 int short_token_expand(struct gossip_node *node, const struct token *token, struct token *ret_long)
 {
     const struct author *base = find_base(&node->authors, token);
-    const struct gossip_vclock *context = NULL;
+    const struct gossip_vclock *context = nullptr;
     uint8_t hash[TOKEN_HASH_SIZE];
-    struct token whole = {0};
-    char *text = NULL;
+    struct token whole = {};
+    char *text = nullptr;
     int error = GOSSIP_ERR_NOT_FOUND;
 
-    if (base != NULL && token->base.seq >= base->stored.floor)
+    if (base != nullptr && token->base.seq >= base->stored.floor)
         error = context_of(&node->contexts, base->stored.number, token->base.seq, &context);
     if (error >= 0)
         error = add_context(node, token, context, &whole);
     if (error >= 0)
         text = token_encode(TOKEN_CURSOR, node->identity->cluster, whole.entries, whole.count);
     token_clear(&whole);
-    if (text == NULL)
+    if (text == nullptr)
         return error < 0 ? error : GOSSIP_ERR_NOMEM;
     hash_text(node, text, hash);
     error = memcmp(hash, token->hash, sizeof(hash)) == 0
-                ? token_decode(TOKEN_CURSOR, node->identity->cluster, text, ret_long, NULL)
+                ? token_decode(TOKEN_CURSOR, node->identity->cluster, text, ret_long, nullptr)
                 : GOSSIP_ERR_NOT_FOUND;
     free(text);
     return error;

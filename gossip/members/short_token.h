@@ -10,7 +10,7 @@
 #include "gossip/format/token.h"
 #include "gossip/state/state.h"
 
-enum { LONG_AUTHORS_MAX = 256 };
+constexpr int LONG_AUTHORS_MAX = 256;
 
 /* Writes a cursor as token_encode_into() does: the short form if it has over long_max authors,
  * else the long one. */

@@ -30,7 +30,7 @@ static bool excludes(const struct gossip_node *node, const struct eviction *evic
     return eviction_excludes(eviction, node->identity->cluster, key) &&
            (!eviction->has_issuer || members_may_evict(node, eviction->issuer) ||
             memcmp(eviction->key, key, GOSSIP_KEY_SIZE) == 0 ||
-            (known != NULL && rights_expiry_ms(known->rights) != 0));
+            (known != nullptr && rights_expiry_ms(known->rights) != 0));
 }
 
 /* Finds an eviction of key that does not name the certificate spared. spared is NULL: any eviction
@@ -42,21 +42,21 @@ static const struct signed_record *find_eviction(const struct gossip_node *node,
     size_t place = 0;
 
     while ((record = records_next_about(&node->records, GOSSIP_SIGNED_EVICTION, key, &place)) !=
-           NULL) {
+           nullptr) {
         struct eviction eviction;
 
         if (!(is_settled && record->is_fresh) &&
 
             record_eviction(node->crypto, record, &eviction) &&
-            (spared == NULL ? excludes(node, &eviction, key) : voids(&eviction, key, spared)))
+            (spared == nullptr ? excludes(node, &eviction, key) : voids(&eviction, key, spared)))
             return record;
     }
-    return NULL;
+    return nullptr;
 }
 
 bool standing_is_named(const struct gossip_node *node, const uint8_t *key)
 {
-    return find_eviction(node, key, NULL, false) != NULL;
+    return find_eviction(node, key, nullptr, false) != nullptr;
 }
 
 static const struct signed_record *void_by(const struct gossip_node *node,
@@ -64,12 +64,12 @@ static const struct signed_record *void_by(const struct gossip_node *node,
 {
     return certificate->has_issuer
                ? find_eviction(node, certificate->issuer, certificate->id, is_settled)
-               : NULL;
+               : nullptr;
 }
 
 bool standing_is_void(const struct gossip_node *node, const struct certificate *certificate)
 {
-    return node->standing.has_evictions && void_by(node, certificate, false) != NULL;
+    return node->standing.has_evictions && void_by(node, certificate, false) != nullptr;
 }
 
 /* If all certificates of key are void because their issuers were evicted, returns one of those
@@ -77,20 +77,20 @@ bool standing_is_void(const struct gossip_node *node, const struct certificate *
 static const struct signed_record *all_void_by(const struct gossip_node *node, const uint8_t *key,
                                                bool is_settled)
 {
-    const struct signed_record *end = NULL;
+    const struct signed_record *end = nullptr;
     const struct signed_record *record;
     size_t place = 0;
 
     while ((record = records_next_about(&node->records, GOSSIP_SIGNED_CERTIFICATE, key, &place)) !=
-           NULL) {
+           nullptr) {
         struct certificate certificate;
 
         if (!record_certificate(node->crypto, record, &certificate) ||
             memcmp(certificate.key, key, GOSSIP_KEY_SIZE) != 0)
             continue;
         end = void_by(node, &certificate, is_settled);
-        if (end == NULL)
-            return NULL;
+        if (end == nullptr)
+            return nullptr;
     }
     return end;
 }
@@ -102,11 +102,11 @@ static const struct signed_record *find_end(const struct gossip_node *node, cons
     const struct signed_record *end;
 
     if (!node->standing.has_evictions)
-        return NULL;
-    end = find_eviction(node, key, NULL, is_settled);
+        return nullptr;
+    end = find_eviction(node, key, nullptr, is_settled);
     /* A member that the cluster's key has admitted cannot be out through its issuer. That is the
      * usual case, and needs no search. */
-    if (end != NULL || known == NULL || !known->has_issuer)
+    if (end != nullptr || known == nullptr || !known->has_issuer)
         return end;
     return all_void_by(node, key, is_settled);
 }
@@ -118,13 +118,13 @@ const struct signed_record *standing_end(const struct gossip_node *node, const u
 
 bool standing_is_long_out(const struct gossip_node *node, const uint8_t *key)
 {
-    return find_end(node, key, true) != NULL;
+    return find_end(node, key, true) != nullptr;
 }
 
 /* Stops saying hello to a peer that is out, except at configured addresses. */
 static void forget_targets(struct gossip_node *node, uint32_t number)
 {
-    if (node->standing.end == NULL)
+    if (node->standing.end == nullptr)
         targets_hand_over(&node->peers, number);
     for (size_t i = node->peers.target_count; i > 0; i--) {
         struct target *target = &node->peers.targets[i - 1];
@@ -153,12 +153,12 @@ static void let_go(struct gossip_node *node, uint32_t number)
 int standing_review(struct gossip_node *node, uint32_t number)
 {
     struct peer *peer = node->peers.items[number];
-    bool was_out = peer->end != NULL;
+    bool was_out = peer->end != nullptr;
 
     peer->end = standing_end(node, peer->certificate.key);
-    node->peers.out_count = node->peers.out_count - was_out + (peer->end != NULL);
+    node->peers.out_count = node->peers.out_count - was_out + (peer->end != nullptr);
     peers_note_standing(&node->peers, peer);
-    if (peer->end == NULL || was_out)
+    if (peer->end == nullptr || was_out)
         return GOSSIP_OK;
     if (peer->state == GOSSIP_PEER_ALIVE)
         peer->is_untold = node->standing.has_untold = true;
@@ -169,14 +169,14 @@ int standing_review(struct gossip_node *node, uint32_t number)
 /* If this node is out itself, it stops talking: no peer would listen. */
 static int review_self(struct gossip_node *node)
 {
-    bool was_out = node->standing.end != NULL;
+    bool was_out = node->standing.end != nullptr;
 
     node->standing.end = standing_end(node, node->identity->key);
-    if (node->standing.end == NULL || was_out)
+    if (node->standing.end == nullptr || was_out)
         return GOSSIP_OK;
     for (uint32_t i = 0; i < node->peers.count; i++)
         let_go(node, i);
-    return node_notice(node, GOSSIP_NOTICE_EVICTED, NO_PEER, (struct gossip_dot){0}, 0);
+    return node_notice(node, GOSSIP_NOTICE_EVICTED, NO_PEER, (struct gossip_dot){}, 0);
 }
 
 int standing_evicted(struct gossip_node *node, const struct eviction *eviction)
@@ -221,8 +221,8 @@ int standing_start(struct gossip_node *node)
 int standing_note_right(struct gossip_node *node, struct peer *peer,
                         const struct certificate *certificate)
 {
-    bool *may_evict = peer == NULL ? &node->standing.may_evict : &peer->may_evict;
-    uint8_t *rights = peer == NULL ? &node->standing.rights : &peer->rights;
+    bool *may_evict = peer == nullptr ? &node->standing.may_evict : &peer->may_evict;
+    uint8_t *rights = peer == nullptr ? &node->standing.rights : &peer->rights;
 
     if (!certificate->has_issuer)
         *rights |= (uint8_t)(certificate->rights & RIGHTS_MASK);
@@ -237,10 +237,10 @@ void standing_check(const struct gossip_node *node, const struct sample *sample)
     size_t out = 0;
 
     assert(node->standing.has_evictions == (node->records.eviction_count > 0));
-    if (sample->peer != NULL && sample->peer->state == GOSSIP_PEER_ALIVE)
-        assert(sample->peer->end == NULL && node->standing.end == NULL);
+    if (sample->peer != nullptr && sample->peer->state == GOSSIP_PEER_ALIVE)
+        assert(sample->peer->end == nullptr && node->standing.end == nullptr);
     for (size_t i = 0; i < node->peers.count && sample->is_whole; i++)
-        out += node->peers.items[i]->end != NULL;
+        out += node->peers.items[i]->end != nullptr;
     assert(out == node->peers.out_count || !sample->is_whole);
 }
 

@@ -6,7 +6,7 @@
 
 /* A cut is handled in one step, which must stay short. So we read at most this many of the newest
  * events, and name no more. */
-enum { NAMED_MAX = 4096 };
+constexpr int NAMED_MAX = 4096;
 
 static int tell(struct gossip_node *node, struct gossip_dot dot, const char *key)
 {
@@ -60,7 +60,7 @@ static int tell_kept(void *context, const struct place *place)
     struct author *author = authors_get(&node->authors, place_author(place));
     uint64_t seq = place_seq(place);
 
-    if (author == NULL || seq > author->unnamed.last || !author_is_contested(author, seq) ||
+    if (author == nullptr || seq > author->unnamed.last || !author_is_contested(author, seq) ||
         place_key(place)[0] == '\0')
         return GOSSIP_OK;
     if (author->unnamed.found++ >= NAMED_MAX)
@@ -76,10 +76,10 @@ int taken_back_finish(struct gossip_node *node)
         return GOSSIP_OK;
     node->has_unnamed = false;
     error = kept_visit_places(kept_of(node), tell_kept, node);
-    for (struct author *author = node->authors.cut; author != NULL; author = author->next_cut) {
+    for (struct author *author = node->authors.cut; author != nullptr; author = author->next_cut) {
         if (error >= 0 && author->unnamed.found > NAMED_MAX)
             error = tell_count(node, author, author->unnamed.found - NAMED_MAX);
-        author->unnamed = (struct unnamed){0};
+        author->unnamed = (struct unnamed){};
     }
     return error;
 }

@@ -12,13 +12,11 @@
 #include "gossip/state/outbox.h"
 #include "gossip/state/rtt.h"
 
-enum {
-    ATTEMPTS_MAX = 10,
-    FETCH_WINDOW = 262144,
-    SEEK_AGAIN_MS = 60000,
-    /* Of that pause, for a way that stays closed, or a branch without a seal. */
-    DOUBLINGS_MAX = 8,
-};
+constexpr int ATTEMPTS_MAX = 10;
+constexpr int FETCH_WINDOW = 262144;
+constexpr int SEEK_AGAIN_MS = 60000;
+/* Of that pause, for a way that stays closed, or a branch without a seal. */
+constexpr int DOUBLINGS_MAX = 8;
 
 static struct branch_fetch *find_fetch(struct reissue *reissue, uint32_t author, uint32_t peer)
 {
@@ -26,7 +24,7 @@ static struct branch_fetch *find_fetch(struct reissue *reissue, uint32_t author,
         if (reissue->fetches[i].author == author && reissue->fetches[i].peer == peer)
             return &reissue->fetches[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Sets the next window by the answer to the last request: all, a part or nothing arrived. A slow
@@ -93,7 +91,7 @@ static int ask(struct gossip_node *node, struct branch_fetch *fetch)
     if (next != fetch->peer)
         fetch->window = GOSSIP_WINDOW_BYTES_MIN;
     if (fetch->stage == BRANCH_ASKING && next != fetch->peer)
-        return ask_through(node, next, fetch, (struct wire_bytes){0});
+        return ask_through(node, next, fetch, (struct wire_bytes){});
     if (fetch->stage == BRANCH_ASKING) {
         struct wire_hashes_ask message = {.author = author->stored.id, .seqs = {seq, sizeof(seq)}};
 
@@ -111,7 +109,7 @@ static int ask(struct gossip_node *node, struct branch_fetch *fetch)
         want->author = author->stored.id;
         want->first = fetch->chain.seq + 1;
         want->last = fetch->have;
-        if (run != NULL && run->first == want->first && !run_is_whole(run))
+        if (run != nullptr && run->first == want->first && !run_is_whole(run))
             want_rest(run, fetch, want);
         size = wire_encode_pull(&message, bytes, sizeof(bytes) - 1);
         assert(size > 0);
@@ -127,11 +125,11 @@ static int add_fetch(struct reissue *reissue, uint32_t author, uint32_t peer,
 {
     struct branch_fetch *fetch = find_fetch(reissue, author, peer);
 
-    if (fetch == NULL) {
+    if (fetch == nullptr) {
         void *wider = array_reserve(reissue->fetches, &reissue->fetch_capacity,
                                     reissue->fetch_count + 1, sizeof(*fetch));
 
-        if (wider == NULL)
+        if (wider == nullptr)
             return GOSSIP_ERR_NOMEM;
         reissue->fetches = wider;
         fetch = &reissue->fetches[reissue->fetch_count++];
@@ -156,16 +154,16 @@ static int begin_fetch(struct gossip_node *node, uint32_t number, uint32_t peer)
     struct chain chain;
     int error;
 
-    if (fetch != NULL && fetch->cut == author->stored.cut)
+    if (fetch != nullptr && fetch->cut == author->stored.cut)
         return GOSSIP_OK;
-    if (fetch != NULL && (is_far || fetch->is_unsealed) && fetch->failures > 0 &&
+    if (fetch != nullptr && (is_far || fetch->is_unsealed) && fetch->failures > 0 &&
         fetch->due_ms > node->now_ms) {
         seek_at(reissue, fetch->due_ms);
         return GOSSIP_OK;
     }
     /* Far members may not answer, so they leave half of the places to neighbours. */
     if (reissue->fetching >= (size_t)REISSUE_FETCHES_MAX >> is_far &&
-        (fetch == NULL || fetch->stage == BRANCH_DONE)) {
+        (fetch == nullptr || fetch->stage == BRANCH_DONE)) {
         reissue->seeks = true; /* Try again when one of the fetches is done. */
         return GOSSIP_OK;
     }
@@ -227,7 +225,7 @@ static void settle(struct reissue *reissue, struct branch_fetch *fetch)
 static void end_fetch(struct reissue *reissue, struct branch_fetch *fetch)
 {
     lineage_release(fetch->lineage);
-    fetch->lineage = NULL;
+    fetch->lineage = nullptr;
     fetch->stage = BRANCH_DONE;
     reissue->fetching--;
 }
@@ -236,7 +234,7 @@ void reissue_knows(struct gossip_node *node, uint32_t peer, uint32_t author)
 {
     struct branch_fetch *fetch = find_fetch(&node->reissue, author, peer);
 
-    if (fetch == NULL)
+    if (fetch == nullptr)
         return; /* The peer says so again in the next exchange. */
     fetch->known = node->authors.items[author]->stored.cut;
     settle(&node->reissue, fetch);
@@ -262,7 +260,7 @@ void reissue_shown(struct gossip_node *node, uint32_t peer, uint32_t author, uin
     fetch = find_fetch(&node->reissue, author, peer);
     node->reissue.seeks = true;
     /* The branch has grown at a peer that does not know of the cut: fetch it again. */
-    if (fetch != NULL && fetch->stage == BRANCH_DONE && have > fetch->chain.seq)
+    if (fetch != nullptr && fetch->stage == BRANCH_DONE && have > fetch->chain.seq)
         fetch->cut = 0;
 }
 
@@ -270,7 +268,7 @@ bool reissue_receive(struct gossip_node *node, uint32_t peer, uint32_t author, u
 {
     struct branch_fetch *fetch = find_fetch(&node->reissue, author, peer);
 
-    if (fetch == NULL || fetch->stage != BRANCH_ASKING)
+    if (fetch == nullptr || fetch->stage != BRANCH_ASKING)
         return false;
     fetch->stage = BRANCH_PULLING;
     fetch->have = have;
@@ -287,7 +285,7 @@ bool reissue_has_asked(struct gossip_node *node, uint32_t author, uint32_t peer,
 {
     const struct branch_fetch *fetch = find_fetch(&node->reissue, author, peer);
 
-    return fetch != NULL && request != 0 && fetch->request == request;
+    return fetch != nullptr && request != 0 && fetch->request == request;
 }
 
 bool reissue_wants(const struct gossip_node *node, uint32_t author, uint32_t peer, uint64_t first)
@@ -325,11 +323,11 @@ static int walk_run(struct gossip_node *node, const struct chain_owner *owner,
         struct frame frame;
         int error = GOSSIP_OK;
 
-        if (body == NULL || !frame_read(body, size, &frame))
+        if (body == nullptr || !frame_read(body, size, &frame))
             return GOSSIP_OK;
         if (chain_advance(chain, node->crypto, owner, body, size, &frame) && seq != run->last)
             return GOSSIP_OK;
-        if (lineage != NULL)
+        if (lineage != nullptr)
             error = originals_note(node, lineage, seq, chain->hash, &frame);
         if (error < 0)
             return error;
@@ -353,7 +351,7 @@ int reissue_take_run(struct gossip_node *node, uint32_t number, const struct run
         return GOSSIP_OK; /* We do not know all our copies yet, and ask again afterwards. */
     if (run->first != chain.seq + 1 || memcmp(run->previous, chain.hash, GOSSIP_HASH_SIZE) != 0)
         return GOSSIP_OK; /* Out of order: we ask for it again. */
-    error = walk_run(node, &owner, run, NULL, &chain, &is_run);
+    error = walk_run(node, &owner, run, nullptr, &chain, &is_run);
     if (error < 0)
         return error;
     if (!is_run || !seal_verify(node->crypto, chain.hash, owner.key, run->seal)) {

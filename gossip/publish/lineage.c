@@ -12,7 +12,7 @@
 #include "gossip/values/siblings.h"
 
 /* Ancestors are sorted in blocks, so that no turn sorts a whole branch. */
-enum { BLOCK = 16384 };
+constexpr int BLOCK = 16384;
 
 /* An entry of a context. Its author may be unknown here. */
 struct mention {
@@ -61,7 +61,7 @@ static int add_mention(struct lineage *lineage, const uint8_t *id, uint64_t seq)
     struct mention *context = array_reserve(lineage->context, &lineage->context_capacity,
                                             lineage->context_count + 1, sizeof(*context));
 
-    if (context == NULL)
+    if (context == nullptr)
         return GOSSIP_ERR_NOMEM;
     lineage->context = context;
     memcpy(context[lineage->context_count].id, id, GOSSIP_ID_SIZE);
@@ -78,7 +78,7 @@ int lineage_begin(struct gossip_node *node, uint32_t number, uint64_t last,
     struct lineage *lineage = calloc(1, sizeof(*lineage));
     int error;
 
-    if (lineage == NULL)
+    if (lineage == nullptr)
         return GOSSIP_ERR_NOMEM;
     lineage->references = 1;
     lineage->origin = origin;
@@ -133,7 +133,7 @@ uint32_t lineage_author(const struct lineage *lineage)
 
 void lineage_release(struct lineage *lineage)
 {
-    if (lineage == NULL || --lineage->references > 0)
+    if (lineage == nullptr || --lineage->references > 0)
         return;
     free(lineage->context);
     free(lineage->ancestors);
@@ -162,7 +162,7 @@ static int add_ancestor(struct lineage *lineage, const uint8_t *hash, const stru
                                                lineage->count + 1, sizeof(*ancestors));
     struct ancestor ancestor = {.place = lineage->count};
 
-    if (ancestors == NULL)
+    if (ancestors == nullptr)
         return GOSSIP_ERR_NOMEM;
     memcpy(ancestor.original, issued_original(frame, hash), BESIDE_HASH_SIZE);
     memcpy(ancestor.hash, hash, BESIDE_HASH_SIZE);
@@ -214,7 +214,7 @@ int lineage_advance(struct gossip_node *node, struct lineage *lineage, uint64_t 
     if (!lineage->is_pruned && lineage->origin != BRANCH_PRUNED)
         error = issued_note_branch(&node->reissue, &lineage->branch);
     while (error >= 0 && !lineage->is_pruned && frame_next(&entries, &entry)) {
-        if (entry.id != NULL)
+        if (entry.id != nullptr)
             error = add_mention(lineage, entry.id, entry.seq);
         else if (entry.mention < lineage->context_count &&
                  lineage->context[entry.mention].seq < entry.seq)
@@ -237,8 +237,8 @@ struct keyed_original *keyed_original_create(struct lineage *lineage, const stru
     size_t size;
     bool has_key;
 
-    if (original == NULL)
-        return NULL;
+    if (original == nullptr)
+        return nullptr;
     has_key = frame_copy_key(frame, original->key);
     assert(has_key);
     beside_field_find(frame, &original->beside);
@@ -258,7 +258,7 @@ struct keyed_original *keyed_original_create(struct lineage *lineage, const stru
 
 void keyed_original_destroy(struct keyed_original *original)
 {
-    if (original == NULL)
+    if (original == nullptr)
         return;
     lineage_release(original->lineage);
     free(original);
@@ -318,10 +318,10 @@ static const uint8_t *known_as(const struct keyed_original *original,
         const struct ancestor *ancestor =
             bsearch(&sought, lineage->ancestors + first, count, sizeof(sought), by_original);
 
-        if (ancestor != NULL && ancestor->place < original->place)
+        if (ancestor != nullptr && ancestor->place < original->place)
             return ancestor->hash;
     }
-    return NULL;
+    return nullptr;
 }
 
 static enum knowledge known_by_original(void *context, const struct keyed_event *event)
@@ -329,7 +329,7 @@ static enum knowledge known_by_original(void *context, const struct keyed_event 
     const struct keyed_original *original = context;
     const uint8_t *hash = known_as(original, event);
 
-    return hash == NULL || beside_names(&original->beside, hash) ? KNOWN_NOT : KNOWN_REPLACED;
+    return hash == nullptr || beside_names(&original->beside, hash) ? KNOWN_NOT : KNOWN_REPLACED;
 }
 
 /*
@@ -367,8 +367,8 @@ static bool has_replaced(const struct gossip_node *node, const void *context,
  * are replaced anyway. Returns an enum beside_fit. */
 static int spare_other_branch(struct gossip_node *node, const char *key, struct beside *beside)
 {
-    struct kept_event value = {0};
-    struct siblings siblings = {0};
+    struct kept_event value = {};
+    struct siblings siblings = {};
     /* Entries are overwritten from the end, since present values stand first. */
     size_t spare = beside->count;
     bool fits = true;
@@ -401,7 +401,7 @@ int keyed_original_judge(struct gossip_node *node, struct keyed_original *origin
     struct gossip_dot dot = {lineage->branch.author, original->seq};
     int result;
 
-    if (node->keys == NULL)
+    if (node->keys == nullptr)
         return GOSSIP_REISSUED_KEYLESS;
     if (original->is_replaced)
         return GOSSIP_REISSUED_REPLACED;

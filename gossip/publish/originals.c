@@ -16,7 +16,7 @@ void original_clear(struct original *original)
 
 bool is_forked_own(const struct gossip_node *node, const struct author *author)
 {
-    return author->proof != NULL &&
+    return author->proof != nullptr &&
            memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) == 0;
 }
 
@@ -41,7 +41,7 @@ static struct original *find_waiting(struct reissue *reissue, const uint8_t *has
         if (memcmp(reissue->waiting[i].hash, hash, GOSSIP_HASH_SIZE) == 0)
             return &reissue->waiting[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Copies what is needed to write an event again. lineage is NULL unless the event has a key. */
@@ -52,15 +52,15 @@ static int copy_original(struct original *original, struct lineage *lineage,
     bool has_once = once_field_find(frame, &once, &original->once_size);
 
     original->payload = malloc(original->size + original->once_size + 1);
-    if (lineage != NULL)
+    if (lineage != nullptr)
         original->keyed = keyed_original_create(lineage, frame);
-    if (original->payload == NULL || (lineage != NULL && original->keyed == NULL)) {
+    if (original->payload == nullptr || (lineage != nullptr && original->keyed == nullptr)) {
         original_clear(original);
         return GOSSIP_ERR_NOMEM;
     }
-    original->is_delete = payload == NULL;
+    original->is_delete = payload == nullptr;
     original->ttl_ms = frame_ttl_ms(frame);
-    if (payload != NULL)
+    if (payload != nullptr)
         memcpy(original->payload, payload, original->size);
     if (has_once)
         memcpy(original->payload + original->size, once, original->once_size);
@@ -75,10 +75,10 @@ static int complete(struct reissue *reissue, struct original *original, struct l
     size_t bytes = original->size + keyed_original_size(lineage);
     struct keyed_original *keyed;
 
-    if (original->keyed == NULL || !keyed_original_knows_less(original->keyed, lineage))
+    if (original->keyed == nullptr || !keyed_original_knows_less(original->keyed, lineage))
         return GOSSIP_OK;
     keyed = keyed_original_create(lineage, frame);
-    if (keyed == NULL)
+    if (keyed == nullptr)
         return GOSSIP_ERR_NOMEM;
     keyed_original_destroy(original->keyed);
     original->keyed = keyed;
@@ -93,7 +93,7 @@ void originals_note_copied(struct reissue *reissue, const struct lineage *lineag
     if (!lineage_has_originals(lineage) || frame_has_key(frame, ""))
         return;
     for (size_t i = 0; i < reissue->waiting_count; i++) {
-        if (reissue->waiting[i].keyed != NULL)
+        if (reissue->waiting[i].keyed != nullptr)
             keyed_original_note_later(reissue->waiting[i].keyed, lineage, frame);
     }
 }
@@ -112,7 +112,7 @@ int originals_note(struct gossip_node *node, struct lineage *lineage, uint64_t s
     struct original original = {.hlc = frame->hlc};
     bool is_keyed = !frame_has_key(frame, "");
     const uint8_t *key = node->authors.items[lineage_author(lineage)]->stored.key;
-    const uint8_t *payload = NULL;
+    const uint8_t *payload = nullptr;
     bool is_copy = issued_original(frame, hash) != hash;
     struct original *same;
     size_t place;
@@ -132,7 +132,7 @@ int originals_note(struct gossip_node *node, struct lineage *lineage, uint64_t s
     place = array_place(reissue->waiting, reissue->waiting_count, sizeof(original), &original,
                         compare_originals);
     same = find_waiting(reissue, hash, place, is_copy);
-    if (same != NULL)
+    if (same != nullptr)
         return is_keyed ? complete(reissue, same, lineage, frame) : GOSSIP_OK;
     /* Once one original has found no room, refuse all later ones too. Otherwise a later put would
      * be copied first, and could not replace the copy of the earlier one. */
@@ -142,11 +142,11 @@ int originals_note(struct gossip_node *node, struct lineage *lineage, uint64_t s
         struct original *wider = array_reserve(reissue->waiting, &reissue->waiting_capacity,
                                                reissue->waiting_count + 1, sizeof(*wider));
 
-        if (wider == NULL)
+        if (wider == nullptr)
             return GOSSIP_ERR_NOMEM;
         reissue->waiting = wider;
     }
-    error = copy_original(&original, is_keyed ? lineage : NULL, frame, payload);
+    error = copy_original(&original, is_keyed ? lineage : nullptr, frame, payload);
     if (error < 0)
         return error;
     origin_field_find(frame, &key);
@@ -159,7 +159,7 @@ int originals_note(struct gossip_node *node, struct lineage *lineage, uint64_t s
         is_copy || (reissue->has_waiting_copy && reissue->waiting_count > 0);
     reissue->waiting_count++;
     reissue->waiting_bytes += original.bytes;
-    reissue->has_forgotten_put |= is_keyed && payload != NULL && lineage_is_forgotten(lineage);
+    reissue->has_forgotten_put |= is_keyed && payload != nullptr && lineage_is_forgotten(lineage);
     return GOSSIP_OK;
 }
 

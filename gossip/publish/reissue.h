@@ -49,11 +49,9 @@
 
 #include <stddef.h>
 
-enum {
-    REISSUES_MAX = 4096,         /* Events that wait to be written again. */
-    REISSUE_BYTES_MAX = 8 << 20, /* Their bytes. */
-    REISSUE_FETCHES_MAX = 16,    /* Branches that are fetched at the same time. */
-};
+constexpr int REISSUES_MAX = 4096;         /* Events that wait to be written again. */
+constexpr int REISSUE_BYTES_MAX = 8 << 20; /* Their bytes. */
+constexpr int REISSUE_FETCHES_MAX = 16;    /* Branches that are fetched at the same time. */
 
 struct branch_search;
 struct keyed_original;

@@ -38,7 +38,7 @@ int seen_complete(struct gossip_node *node, const struct publish_terms *terms, s
  * does not hold), INVALID (the context is of another key), INDEXING, DAMAGED, IO, NOMEM. Returns
  * SEEN_ALL instead of OK if there is a context. That then spares nothing, so the event
  * can be written without it. */
-enum { SEEN_ALL = 1 };
+constexpr int SEEN_ALL = 1;
 int seen_judge(struct gossip_node *node, const struct publish_terms *terms);
 
 /* Whether events or a floor have come since held was noted. */

@@ -43,17 +43,17 @@ struct branch_search {
 
 void stored_branches_end(struct reissue *reissue)
 {
-    if (reissue->branch_search == NULL)
+    if (reissue->branch_search == nullptr)
         return;
     lineage_release(reissue->branch_search->lineage);
     lineage_release(reissue->branch_search->bookmark.lineage);
     free(reissue->branch_search);
-    reissue->branch_search = NULL;
+    reissue->branch_search = nullptr;
 }
 
 bool stored_branches_have_rest(const struct reissue *reissue)
 {
-    return reissue->branch_search != NULL && reissue->branch_search->bookmark.lineage != NULL;
+    return reissue->branch_search != nullptr && reissue->branch_search->bookmark.lineage != nullptr;
 }
 
 /* Changes when a peer brings a copy that we had forgotten. */
@@ -102,7 +102,7 @@ static void mark_if_full(struct branch_search *search, const struct gossip_event
         !originals_close_if_full(reissue, event->body_size + keyed_original_size(search->lineage)))
         return;
     search->bookmark = (struct bookmark){search->lineage, event->seq, reissue->looks, true, found};
-    search->lineage = NULL;
+    search->lineage = nullptr;
     search->stage = is_clean ? STAGE_OVER : STAGE_AHEAD;
 }
 
@@ -149,7 +149,7 @@ static int read_kept(struct branch_search *search, const struct author *author)
     int result = GOSSIP_OK;
 
     lineage_set_pruned(search->lineage, true);
-    while (result == 0 && (result = kept_next(kept_of(search->node), NULL, &kept)) > 0) {
+    while (result == 0 && (result = kept_next(kept_of(search->node), nullptr, &kept)) > 0) {
         if (place_key(&kept.place)[0] != '\0' &&
             (author_is_contested(author, kept.excerpt.seq) ||
              (are_below && author->diverged != 0 && kept.excerpt.seq >= author->diverged)) &&
@@ -173,7 +173,7 @@ static int begin_stage(struct branch_search *search, const struct author *author
     uint64_t first = first_of(search->node, author);
 
     lineage_release(search->lineage);
-    search->lineage = NULL;
+    search->lineage = nullptr;
     search->stage = stage;
     search->seq = first;
     search->place.size = search->noted = 0;
@@ -232,7 +232,7 @@ static bool resume(struct branch_search *search)
     search->seq = bookmark->seq;
     search->noted = 0;
     search->is_resumed = true;
-    bookmark->lineage = NULL;
+    bookmark->lineage = nullptr;
     return true;
 }
 
@@ -242,16 +242,17 @@ int stored_branches_search(struct gossip_node *node)
     struct branch_search *search = reissue->branch_search;
     int result = 0;
 
-    if (search != NULL && search->stage != STAGE_OVER && search->version != issued_version(node)) {
+    if (search != nullptr && search->stage != STAGE_OVER &&
+        search->version != issued_version(node)) {
         /* The waiting originals have not been held against the rest of their branch. */
         originals_forget(node);
         stored_branches_end(reissue);
-    } else if (search != NULL && search->stage == STAGE_OVER && !resume(search)) {
+    } else if (search != nullptr && search->stage == STAGE_OVER && !resume(search)) {
         stored_branches_end(reissue);
     }
-    if (reissue->branch_search == NULL) {
+    if (reissue->branch_search == nullptr) {
         reissue->branch_search = malloc(sizeof(*search));
-        if (reissue->branch_search == NULL)
+        if (reissue->branch_search == nullptr)
             return GOSSIP_ERR_NOMEM;
         *reissue->branch_search =
             (struct branch_search){.node = node, .version = issued_version(node)};
@@ -262,7 +263,7 @@ int stored_branches_search(struct gossip_node *node)
         result = step(search);
     if (search->stage != STAGE_OVER)
         return result;
-    if (search->bookmark.lineage == NULL)
+    if (search->bookmark.lineage == nullptr)
         stored_branches_end(reissue);
     return GOSSIP_OK;
 }

@@ -7,7 +7,7 @@
 
 #include "gossip/gossip.h"
 
-enum { ACTIVITY_RANGES = 8 };
+constexpr int ACTIVITY_RANGES = 8;
 
 enum activity_kind {
     ACTIVITY_EXCHANGE, /* One that we began has ended. */
@@ -60,7 +60,7 @@ static inline void activity_add(struct activity *activity, uint32_t author, uint
 static inline void activity_exchange(const struct onlooker *onlooker, enum activity_kind kind,
                                      uint32_t peer, const char *outcome)
 {
-    if (onlooker->note != NULL)
+    if (onlooker->note != nullptr)
         onlooker->note(onlooker->context,
                        &(struct activity){.kind = kind, .peer = peer, .outcome = outcome});
 }

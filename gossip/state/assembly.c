@@ -58,8 +58,8 @@ static struct assembly *find_or_add(struct assemblies *assemblies,
             return touch(assemblies, i);
     }
     assembly = calloc(1, sizeof(*assembly));
-    if (assembly == NULL)
-        return NULL;
+    if (assembly == nullptr)
+        return nullptr;
     make_room(assemblies, source);
     memcpy(assembly->id, part->id, GOSSIP_ID_SIZE);
     assembly->source = source;
@@ -80,7 +80,7 @@ enum assembly_outcome assemblies_take(struct assemblies *assemblies,
         return ASSEMBLY_WHOLE;
     }
     assembly = find_or_add(assemblies, part, source);
-    if (assembly == NULL)
+    if (assembly == nullptr)
         return ASSEMBLY_NO_MEMORY;
     if (assembly->size != part->size) {
         drop(assemblies, assemblies->count - 1);

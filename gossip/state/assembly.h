@@ -7,10 +7,8 @@
 
 #include "gossip/format/wire.h"
 
-enum {
-    ASSEMBLIES_MAX = 16,
-    ASSEMBLIES_OF_PEER = 4, /* So that no peer takes the room of all others. */
-};
+constexpr int ASSEMBLIES_MAX = 16;
+constexpr int ASSEMBLIES_OF_PEER = 4; /* So that no peer takes the room of all others. */
 
 struct assembly {
     uint8_t id[GOSSIP_ID_SIZE];

@@ -7,19 +7,20 @@
 #include "gossip/gossip.h"
 #include "gossip/state/held.h"
 
-enum { HINTS_PER_AUTHOR = 4, HINTS_TRIED = 4 };
+constexpr int HINTS_PER_AUTHOR = 4;
+constexpr int HINTS_TRIED = 4;
 
 void authors_clear(struct authors *authors)
 {
     for (size_t i = 0; i < authors->count; i++) {
-        assert(authors->items[i]->held_first == NULL);
+        assert(authors->items[i]->held_first == nullptr);
         mentions_clear(authors->items[i]);
         free(authors->items[i]->proof);
         free(authors->items[i]->copied.issued.hashes);
         free(authors->items[i]->refused_branch);
         free(authors->items[i]->tail_witness);
         free(authors->items[i]->stored_witness);
-        if (authors->items[i]->base != NULL)
+        if (authors->items[i]->base != nullptr)
             free(authors->items[i]->base->context.data);
         free(authors->items[i]->base);
         free(authors->items[i]);
@@ -81,7 +82,7 @@ struct author *authors_get(const struct authors *authors, const uint8_t id[GOSSI
 {
     uint32_t number = authors_find(authors, id);
 
-    return number == NO_AUTHOR ? NULL : authors->items[number];
+    return number == NO_AUTHOR ? nullptr : authors->items[number];
 }
 
 static int authors_reserve(struct authors *authors)
@@ -97,31 +98,31 @@ static int authors_reserve(struct authors *authors)
     if (authors->count < authors->capacity)
         return GOSSIP_OK;
     items = realloc(authors->items, capacity * sizeof(*items));
-    if (items == NULL)
+    if (items == nullptr)
         return GOSSIP_ERR_NOMEM;
     authors->items = items;
     by_id = realloc(authors->by_id, capacity * sizeof(*by_id));
-    if (by_id == NULL)
+    if (by_id == nullptr)
         return GOSSIP_ERR_NOMEM;
     authors->by_id = by_id;
     by_key = realloc(authors->by_key, capacity * sizeof(*by_key));
-    if (by_key == NULL)
+    if (by_key == nullptr)
         return GOSSIP_ERR_NOMEM;
     authors->by_key = by_key;
     ids = realloc(authors->ids, capacity * GOSSIP_ID_SIZE);
-    if (ids == NULL)
+    if (ids == nullptr)
         return GOSSIP_ERR_NOMEM;
     authors->ids = ids;
     if (trie_reserve(&authors->trie, capacity) < 0)
         return GOSSIP_ERR_NOMEM;
     cache = realloc(authors->cache, sizeof(*cache) + capacity * sizeof(*cache->spare));
-    if (cache == NULL)
+    if (cache == nullptr)
         return GOSSIP_ERR_NOMEM;
-    if (authors->cache == NULL)
+    if (authors->cache == nullptr)
         cache->count = 0;
     authors->cache = cache;
     hints = calloc(capacity * HINTS_PER_AUTHOR + HINTS_TRIED, sizeof(*hints));
-    if (hints == NULL)
+    if (hints == nullptr)
         return GOSSIP_ERR_NOMEM;
     free(authors->hints);
     authors->hints = hints;
@@ -144,7 +145,7 @@ uint64_t authors_sum_cuts(const struct authors *authors)
 {
     uint64_t sum = 0;
 
-    for (const struct author *author = authors->cut; author != NULL; author = author->next_cut)
+    for (const struct author *author = authors->cut; author != nullptr; author = author->next_cut)
         sum += (get_fixed(author->stored.id, 8) | 1) * author->stored.cut;
     return sum;
 }
@@ -230,7 +231,7 @@ int authors_add(struct authors *authors, const struct gossip_author_record *reco
     assert(record->number == authors->count);
     assert(authors_find(authors, record->id) == NO_AUTHOR);
     author = calloc(1, sizeof(*author));
-    if (author == NULL)
+    if (author == nullptr)
         return GOSSIP_ERR_NOMEM;
     authors_set_cut(authors, author, record->cut);
     author->stored = *record;
@@ -301,9 +302,9 @@ void author_note_named(struct author *author, const struct author *by, uint64_t 
 uint64_t author_missing(const struct author *author, uint64_t needed)
 {
     /* Events from the cut on never come. */
-    if (author != NULL && author->stored.cut != 0 && needed >= author->stored.cut)
+    if (author != nullptr && author->stored.cut != 0 && needed >= author->stored.cut)
         needed = author->stored.cut - 1;
-    return author == NULL || author_have(author) < needed ? needed : 0;
+    return author == nullptr || author_have(author) < needed ? needed : 0;
 }
 
 bool authors_lack(const struct authors *authors, const uint8_t id[GOSSIP_ID_SIZE], uint64_t seq)
@@ -324,13 +325,13 @@ bool authors_next_wait(const struct authors *authors, const struct author *autho
                        struct frame_entries *entries, struct frame_entry *ret_entry)
 {
     while (frame_next(entries, ret_entry)) {
-        uint32_t number = ret_entry->id != NULL
+        uint32_t number = ret_entry->id != nullptr
                               ? authors_find(authors, ret_entry->id)
                               : mentions_get(authors, author, ret_entry->mention - 1);
-        const struct author *other = number == NO_AUTHOR ? NULL : authors->items[number];
+        const struct author *other = number == NO_AUTHOR ? nullptr : authors->items[number];
 
         ret_entry->seq = author_missing(other, ret_entry->seq);
-        if (other != NULL)
+        if (other != nullptr)
             ret_entry->id = other->stored.id;
         if (ret_entry->seq > 0)
             return true;

@@ -47,8 +47,8 @@ static void *append(void *array, size_t *count, size_t *capacity, size_t element
     if (*count == *capacity) {
         void *moved = array_reserve(*items, capacity, *count + 1, element_size);
 
-        if (moved == NULL)
-            return NULL;
+        if (moved == nullptr)
+            return nullptr;
         *items = moved;
     }
     return (char *)*items + (*count)++ * element_size;
@@ -59,7 +59,7 @@ int batch_save(struct batch *batch, const struct gossip_record *record)
     struct gossip_record *place =
         append(&batch->records, &batch->record_count, &batch->record_capacity, sizeof(*record));
 
-    if (place == NULL)
+    if (place == nullptr)
         return GOSSIP_ERR_NOMEM;
     *place = *record;
     batch->record_bytes += sizeof(*record);
@@ -74,7 +74,7 @@ int batch_save(struct batch *batch, const struct gossip_record *record)
                                    struct gossip_meta_record meta)
 {
     meta.name = arena_copy(&batch->arena, name, strlen(name) + 1);
-    if (meta.name == NULL)
+    if (meta.name == nullptr)
         return GOSSIP_ERR_NOMEM;
     return batch_save(batch, &(struct gossip_record){.kind = GOSSIP_RECORD_META, .as.meta = meta});
 }
@@ -89,7 +89,7 @@ int batch_save_bytes(struct batch *batch, const char *name, const void *bytes, s
     struct gossip_meta_record meta = {.bytes = arena_copy(&batch->arena, bytes, size),
                                       .size = size};
 
-    return meta.bytes == NULL ? GOSSIP_ERR_NOMEM : save_meta(batch, name, meta);
+    return meta.bytes == nullptr ? GOSSIP_ERR_NOMEM : save_meta(batch, name, meta);
 }
 
 int batch_save_signed(struct batch *batch, uint8_t type, const uint8_t id[GOSSIP_HASH_SIZE],
@@ -100,7 +100,7 @@ int batch_save_signed(struct batch *batch, uint8_t type, const uint8_t id[GOSSIP
 
     *saved = (struct gossip_signed_record){.type = type, .size = size};
     memcpy(saved->id, id, GOSSIP_HASH_SIZE);
-    if (bytes != NULL && (saved->bytes = arena_copy(&batch->arena, bytes, size)) == NULL)
+    if (bytes != nullptr && (saved->bytes = arena_copy(&batch->arena, bytes, size)) == nullptr)
         return GOSSIP_ERR_NOMEM;
     return batch_save(batch, &record);
 }
@@ -125,7 +125,7 @@ int batch_save_event(struct batch *batch, struct author *author,
     ptrdiff_t index;
     int error;
 
-    if (place == NULL)
+    if (place == nullptr)
         return GOSSIP_ERR_NOMEM;
     error = batch_save(batch, &record);
     if (error < 0) {
@@ -148,11 +148,11 @@ int batch_send(struct batch *batch, const struct gossip_address *to, const uint8
     const uint8_t *copy = arena_copy(&batch->arena, data, size);
     struct gossip_datagram *place;
 
-    if (copy == NULL)
+    if (copy == nullptr)
         return GOSSIP_ERR_NOMEM;
     place = append(&batch->datagrams, &batch->datagram_count, &batch->datagram_capacity,
                    sizeof(*place));
-    if (place == NULL)
+    if (place == nullptr)
         return GOSSIP_ERR_NOMEM;
     assert(size <= GOSSIP_DATAGRAM_MAX && to->port != 0);
     *place = (struct gossip_datagram){.address = *to, .data = copy, .size = size};
@@ -172,7 +172,7 @@ int batch_ask(struct batch *batch, const struct gossip_address *to, const uint8_
 
 int batch_notice(struct batch *batch, const struct gossip_notice *notice)
 {
-    return batch_notice_text(batch, notice, NULL);
+    return batch_notice_text(batch, notice, nullptr);
 }
 
 int batch_notice_text(struct batch *batch, const struct gossip_notice *notice, const char *text)
@@ -181,15 +181,15 @@ int batch_notice_text(struct batch *batch, const struct gossip_notice *notice, c
     const char **copy = append((void *)&batch->texts, &count, &batch->text_capacity, sizeof(*copy));
     struct gossip_notice *place;
 
-    if (copy == NULL)
+    if (copy == nullptr)
         return GOSSIP_ERR_NOMEM;
-    *copy = text == NULL
-                ? NULL
+    *copy = text == nullptr
+                ? nullptr
                 : (const char *)arena_copy(&batch->arena, (const uint8_t *)text, strlen(text) + 1);
-    if (text != NULL && *copy == NULL)
+    if (text != nullptr && *copy == nullptr)
         return GOSSIP_ERR_NOMEM;
     place = append(&batch->notices, &batch->notice_count, &batch->notice_capacity, sizeof(*notice));
-    if (place == NULL)
+    if (place == nullptr)
         return GOSSIP_ERR_NOMEM;
     *place = *notice;
     return GOSSIP_OK;
@@ -200,7 +200,7 @@ int batch_result(struct batch *batch, const struct gossip_result *result)
     struct gossip_result *place =
         append(&batch->results, &batch->result_count, &batch->result_capacity, sizeof(*result));
 
-    if (place == NULL)
+    if (place == nullptr)
         return GOSSIP_ERR_NOMEM;
     *place = *result;
     return GOSSIP_OK;

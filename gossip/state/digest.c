@@ -9,7 +9,7 @@ bool digest_shows(const struct author *author)
 {
     /* An author without events that count is listed only if a proof of a fork has cut it. If an
      * eviction has, the set of records shows that. */
-    return author_have(author) > 0 || author->proof != NULL;
+    return author_have(author) > 0 || author->proof != nullptr;
 }
 
 static const uint8_t *leaf_of(struct author *author, const struct gossip_crypto *crypto)
@@ -123,7 +123,7 @@ static void trie_hash(const struct authors *authors, const struct gossip_crypto 
 {
     struct trie_node *kept = trie_at(&authors->trie, path->id, path->depth);
 
-    if (kept != NULL && kept->holds != TRIE_STALE) {
+    if (kept != nullptr && kept->holds != TRIE_STALE) {
         *ret_node = *kept;
         return;
     }
@@ -137,7 +137,7 @@ static void trie_hash(const struct authors *authors, const struct gossip_crypto 
                GOSSIP_HASH_SIZE);
         ret_node->holds = TRIE_ONE;
     }
-    if (kept != NULL)
+    if (kept != nullptr)
         *kept = *ret_node;
 }
 
@@ -213,7 +213,7 @@ size_t digest_entry_write(const struct gossip_crypto *crypto,
 
 bool digest_entry_read(struct reader *reader, const uint8_t *before, struct digest_entry *ret_entry)
 {
-    struct digest_entry entry = {0};
+    struct digest_entry entry = {};
     uint64_t state;
 
     if (reader->failed || reader->offset == reader->size)
@@ -226,14 +226,14 @@ bool digest_entry_read(struct reader *reader, const uint8_t *before, struct dige
             reader->failed = true;
     }
     entry.head = read_bytes(reader, GOSSIP_SHORT_HASH_SIZE);
-    if (entry.head == NULL || reader->failed) {
+    if (entry.head == nullptr || reader->failed) {
         reader->failed = true;
         return false;
     }
     entry.have = state / 2;
     if (entry.have > GOSSIP_COUNTER_MAX || (entry.have == 0 && entry.cut == 0) ||
         (entry.cut != 0 && entry.have >= entry.cut) ||
-        (before != NULL && memcmp(before, entry.id, GOSSIP_ID_SIZE) >= 0)) {
+        (before != nullptr && memcmp(before, entry.id, GOSSIP_ID_SIZE) >= 0)) {
         reader->failed = true;
         return false;
     }
@@ -314,7 +314,7 @@ static bool read_path(struct reader *reader, struct digest_range *range)
     if (depth > 2 * GOSSIP_ID_SIZE)
         return false;
     bytes = read_bytes(reader, size);
-    if (bytes == NULL || (depth % 2 == 1 && (bytes[size - 1] & 15) != 0))
+    if (bytes == nullptr || (depth % 2 == 1 && (bytes[size - 1] & 15) != 0))
         return false;
     range->path = (struct digest_path){.depth = depth};
     memcpy(range->path.id, bytes, size);
@@ -329,7 +329,7 @@ static bool read_path(struct reader *reader, struct digest_range *range)
 static bool read_listed(struct reader *reader, uint64_t count, struct digest_range *range)
 {
     size_t begin = reader->offset;
-    const uint8_t *before = NULL;
+    const uint8_t *before = nullptr;
     struct digest_entry entry;
 
     for (; count > 0; count--) {
@@ -344,20 +344,21 @@ static bool read_listed(struct reader *reader, uint64_t count, struct digest_ran
 bool digest_range_read(struct reader *reader, const struct digest_range *before,
                        struct digest_range *ret_range)
 {
-    struct digest_range range = {0};
+    struct digest_range range = {};
     uint64_t listed;
 
     if (reader->failed || reader->offset == reader->size)
         return false;
-    reader->failed = !read_path(reader, &range) ||
-                     (before != NULL && memcmp(before->last, range.path.id, GOSSIP_ID_SIZE) >= 0);
+    reader->failed =
+        !read_path(reader, &range) ||
+        (before != nullptr && memcmp(before->last, range.path.id, GOSSIP_ID_SIZE) >= 0);
     listed = read_varint(reader);
     if (listed == 0)
         range.children = read_bytes(reader, 16 * DIGEST_CHILD_SIZE);
     else if (!read_listed(reader, listed - 1, &range))
         reader->failed = true;
     /* A whole id has no children. */
-    if (range.children != NULL && range.path.depth == 2 * GOSSIP_ID_SIZE)
+    if (range.children != nullptr && range.path.depth == 2 * GOSSIP_ID_SIZE)
         reader->failed = true;
     if (reader->failed)
         return false;

@@ -9,16 +9,14 @@
 #include "gossip/state/authors.h"
 #include "gossip/state/signed_records.h"
 
-enum {
-    DIGEST_ENTRY_MAX = GOSSIP_ID_SIZE + 10 + 10 + GOSSIP_SHORT_HASH_SIZE,
-    /* Four bytes are enough. Hashes are keyed with the exchange, so two that are equal by chance
-     * differ in the next exchange. */
-    DIGEST_CHILD_SIZE = 4,
-    /* This many authors take about as many bytes as the hashes of the next two levels towards
-     * them. */
-    DIGEST_LISTED_MAX = 5,
-    DIGEST_RANGE_MAX = 1 + GOSSIP_ID_SIZE + 1 + DIGEST_LISTED_MAX * DIGEST_ENTRY_MAX,
-};
+constexpr int DIGEST_ENTRY_MAX = GOSSIP_ID_SIZE + 10 + 10 + GOSSIP_SHORT_HASH_SIZE;
+/* Four bytes are enough. Hashes are keyed with the exchange, so two that are equal by chance
+ * differ in the next exchange. */
+constexpr int DIGEST_CHILD_SIZE = 4;
+/* This many authors take about as many bytes as the hashes of the next two levels towards
+ * them. */
+constexpr int DIGEST_LISTED_MAX = 5;
+constexpr int DIGEST_RANGE_MAX = 1 + GOSSIP_ID_SIZE + 1 + DIGEST_LISTED_MAX * DIGEST_ENTRY_MAX;
 
 /* A node of the trie, named by the first half-bytes of the ids below it. */
 struct digest_path {

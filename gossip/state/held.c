@@ -8,7 +8,7 @@
 #include "gossip/gossip.h"
 #include "gossip/state/museum.h"
 
-_Static_assert(sizeof(struct held_event) <= HELD_EVENT_MEMORY, "the ceiling counts all memory");
+static_assert(sizeof(struct held_event) <= HELD_EVENT_MEMORY, "the ceiling counts all memory");
 
 void held_clear(struct held *held)
 {
@@ -31,20 +31,20 @@ int held_append(struct held *held, struct author *author, const struct chain *ch
     if (deadlines_reserve(&held->holders, author->stored.number + (size_t)1) < 0)
         return GOSSIP_ERR_NOMEM;
     event = malloc(sizeof(*event) + body_size);
-    if (event == NULL)
+    if (event == nullptr)
         return GOSSIP_ERR_NOMEM;
     assert(chain->seq == author->tail.seq + 1);
-    event->next = NULL;
+    event->next = nullptr;
     event->previous = author->held_last;
     event->chain = *chain;
-    event->has_seal = seal != NULL;
-    if (seal != NULL)
+    event->has_seal = seal != nullptr;
+    if (seal != nullptr)
         memcpy(event->seal, seal, GOSSIP_SIGNATURE_SIZE);
     event->source = source;
     event->is_pulled = event->is_asked = false;
     event->body_size = body_size;
     memcpy(event->body, body, body_size);
-    if (author->held_last == NULL)
+    if (author->held_last == nullptr)
         author->held_first = event;
     else
         author->held_last->next = event;
@@ -92,10 +92,10 @@ void held_pop(struct held *held, struct author *author)
 
     uncount(held, author, event);
     author->held_first = event->next;
-    if (event->next == NULL)
-        author->held_last = NULL;
+    if (event->next == nullptr)
+        author->held_last = nullptr;
     else
-        event->next->previous = NULL;
+        event->next->previous = nullptr;
     free(event);
 }
 
@@ -105,12 +105,12 @@ void held_drop_last(struct held *held, struct author *author)
 
     uncount(held, author, event);
     author->held_last = event->previous;
-    if (event->previous == NULL) {
-        author->held_first = NULL;
+    if (event->previous == nullptr) {
+        author->held_first = nullptr;
         author->blocked = false;
         author->tail = author_stored_chain(author);
     } else {
-        event->previous->next = NULL;
+        event->previous->next = nullptr;
         author->tail = event->previous->chain;
     }
     free(event);
@@ -118,7 +118,7 @@ void held_drop_last(struct held *held, struct author *author)
 
 void held_drop_all(struct held *held, struct author *author)
 {
-    while (author->held_last != NULL)
+    while (author->held_last != nullptr)
         held_drop_last(held, author);
 }
 
@@ -165,24 +165,24 @@ static bool is_of_key(const struct author *author, const struct author *other)
 static struct author *greatest_key(const struct held *held, const struct authors *authors,
                                    enum limit limit)
 {
-    struct author *firsts[UINT8_MAX + 1] = {NULL}; /* By the first byte of the key. */
-    struct author *greatest = NULL;
+    struct author *firsts[UINT8_MAX + 1] = {nullptr}; /* By the first byte of the key. */
+    struct author *greatest = nullptr;
 
     for (uint32_t i = held_next(held, 0); i != NO_AUTHOR; i = held_next(held, i + 1)) {
         struct author *author = authors->items[i];
         struct author **first = &firsts[author->stored.key[0]];
         struct author *holder = *first;
 
-        while (holder != NULL && !is_of_key(holder, author))
+        while (holder != nullptr && !is_of_key(holder, author))
             holder = holder->next_holder;
-        if (holder == NULL) {
+        if (holder == nullptr) {
             holder = author;
             holder->key_held = 0;
             holder->next_holder = *first;
             *first = holder;
         }
         holder->key_held += held_of(author, limit);
-        if (greatest == NULL || holder->key_held > greatest->key_held)
+        if (greatest == nullptr || holder->key_held > greatest->key_held)
             greatest = holder;
     }
     return greatest;
@@ -191,13 +191,13 @@ static struct author *greatest_key(const struct held *held, const struct authors
 static struct author *greatest_of_key(const struct held *held, const struct authors *authors,
                                       const struct author *key, enum limit limit)
 {
-    struct author *greatest = NULL;
+    struct author *greatest = nullptr;
 
     for (uint32_t i = held_next(held, 0); i != NO_AUTHOR; i = held_next(held, i + 1)) {
         struct author *author = authors->items[i];
 
         if (is_of_key(author, key) &&
-            (greatest == NULL || held_of(author, limit) > held_of(greatest, limit)))
+            (greatest == nullptr || held_of(author, limit) > held_of(greatest, limit)))
             greatest = author;
     }
     return greatest;
@@ -220,11 +220,12 @@ static struct author *key_above(const struct held *held, const struct authors *a
     struct author *key;
 
     if (amounts[limit].total <= amounts[limit].most)
-        return NULL;
+        return nullptr;
     key = greatest_key(held, authors, limit);
-    assert(key != NULL);
-    return (limit == KEY_COUNT || limit == KEY_BYTES) && key->key_held <= amounts[limit].most ? NULL
-                                                                                              : key;
+    assert(key != nullptr);
+    return (limit == KEY_COUNT || limit == KEY_BYTES) && key->key_held <= amounts[limit].most
+               ? nullptr
+               : key;
 }
 
 static struct author *find_loser(const struct held *held, const struct authors *authors,
@@ -255,7 +256,7 @@ size_t held_trim(struct held *held, const struct authors *authors, uint32_t *ret
     for (enum limit limit = 0; limit < LIMITS; limit++) {
         const struct author *key;
 
-        while ((key = key_above(held, authors, limit)) != NULL) {
+        while ((key = key_above(held, authors, limit)) != nullptr) {
             struct author *loser = find_loser(held, authors, key, limit);
 
             loser->is_trimmed = true;

@@ -16,10 +16,8 @@
 #include "gossip/base/deadlines.h"
 #include "gossip/state/authors.h"
 
-enum {
-    HELD_MEMORY_MAX = 64 << 20,
-    HELD_EVENT_MEMORY = 208, /* What an event takes beside its body, on any machine. */
-};
+constexpr int HELD_MEMORY_MAX = 64 << 20;
+constexpr int HELD_EVENT_MEMORY = 208; /* What an event takes beside its body, on any machine. */
 
 struct held_event {
     struct held_event *next; /* The same author's event with the next seq. */

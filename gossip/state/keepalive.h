@@ -6,18 +6,16 @@
 
 #include "gossip/state/peers.h"
 
-enum {
-    /* Most firewalls and NATs forget a UDP flow after 120 s without a datagram, some after 30 s
-     * (RFC 4787, 4.3; nf_conntrack_udp_timeout_stream and nf_conntrack_udp_timeout). */
-    KEEP_FIRST_MS = 100000,
-    KEEP_LEAST_MS = 25000,
-    /* For peer_leans(): exchanges in a row at the pace of a node that has no other peer. */
-    LEANS_AFTER = 2,
-    /* If two peers fell silent within this time, the network failed, not a firewall. */
-    TOGETHER_MS = 120000,
-    /* Keep the way open to at most this many peers. The others hear of events when they ask. */
-    KEPT_OPEN_MAX = 4,
-};
+/* Most firewalls and NATs forget a UDP flow after 120 s without a datagram, some after 30 s
+ * (RFC 4787, 4.3; nf_conntrack_udp_timeout_stream and nf_conntrack_udp_timeout). */
+constexpr int KEEP_FIRST_MS = 100000;
+constexpr int KEEP_LEAST_MS = 25000;
+/* For peer_leans(): exchanges in a row at the pace of a node that has no other peer. */
+constexpr int LEANS_AFTER = 2;
+/* If two peers fell silent within this time, the network failed, not a firewall. */
+constexpr int TOGETHER_MS = 120000;
+/* Keep the way open to at most this many peers. The others hear of events when they ask. */
+constexpr int KEPT_OPEN_MAX = 4;
 
 /* Call this when a silent peer speaks to us first, as if it had never noticed. If no other peer
  * fell silent at about the same time, and the pause before was long, there is probably a firewall,

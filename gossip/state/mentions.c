@@ -10,16 +10,18 @@
 
 /* The least number of authors in a set. Unlike a packed context, a set needs no stored reference,
  * so it pays off for short lists too. */
-enum { SET_LEAST = 16 };
+constexpr int SET_LEAST = 16;
 
-enum { BLOCK = 32, BLOCKS_PER_WORD = 2, CACHED_MAX = 1 << 20 };
+constexpr int BLOCK = 32;
+constexpr int BLOCKS_PER_WORD = 2;
+constexpr int CACHED_MAX = 1 << 20;
 
 void mentions_clear(struct author *author)
 {
     free(author->mentions.words.items);
     free(author->mentions.unpacked);
     free(author->mentions.bits);
-    author->mentions = (struct mentions){0};
+    author->mentions = (struct mentions){};
     author->stored.mentions = 0;
 }
 
@@ -27,7 +29,7 @@ int words_add(struct words *words, uint32_t word)
 {
     uint32_t *items = array_reserve(words->items, &words->capacity, words->count + 1, sizeof(word));
 
-    if (items == NULL)
+    if (items == nullptr)
         return GOSSIP_ERR_NOMEM;
     words->items = items;
     items[words->count++] = word;
@@ -75,7 +77,7 @@ static int add_set(const uint32_t *numbers, size_t count, size_t author_count, s
     size_t blocks = author_count / BLOCK + 2;
     uint32_t *bits = calloc(blocks, sizeof(*bits));
     size_t start = words->count;
-    int error = bits == NULL ? GOSSIP_ERR_NOMEM : words_add(words, MENTIONS_SET);
+    int error = bits == nullptr ? GOSSIP_ERR_NOMEM : words_add(words, MENTIONS_SET);
 
     for (size_t i = 0; i < count && error >= 0; i++)
         bits[numbers[i] / BLOCK] |= UINT32_C(1) << numbers[i] % BLOCK;
@@ -134,12 +136,12 @@ static size_t count_set(const uint32_t *set, size_t author_count)
 
 static int update_bits(struct mentions *mentions, size_t author_count)
 {
-    size_t at = mentions->bits == NULL ? 0 : mentions->read;
+    size_t at = mentions->bits == nullptr ? 0 : mentions->read;
     size_t had = mentions->block_count;
     uint32_t *bits = array_reserve(mentions->bits, &mentions->block_count, author_count / BLOCK + 1,
                                    sizeof(*bits));
 
-    if (bits == NULL)
+    if (bits == nullptr)
         return GOSSIP_ERR_NOMEM;
     memset(bits + had, 0, (mentions->block_count - had) * sizeof(*bits));
     mentions->bits = bits;
@@ -171,7 +173,7 @@ int mentions_add(struct author *author, uint32_t word, size_t author_count)
                                   : word < author_count && !mentions_have(author, word);
     if (count == 0 || author->stored.mentions + count > author_count)
         return GOSSIP_ERR_DAMAGED;
-    if ((mentions->bits != NULL ||
+    if ((mentions->bits != nullptr ||
          mentions->words.count * BLOCKS_PER_WORD > author_count / BLOCK) &&
         update_bits(mentions, author_count) < 0) {
         mentions->words.count--;
@@ -183,7 +185,7 @@ int mentions_add(struct author *author, uint32_t word, size_t author_count)
         mentions->packed_words = mentions->read;
         mentions->packed = (size_t)author->stored.mentions;
         free(mentions->unpacked);
-        mentions->unpacked = NULL;
+        mentions->unpacked = nullptr;
     }
     return GOSSIP_OK;
 }
@@ -197,13 +199,13 @@ static const uint32_t *unpack(const struct authors *authors, struct mentions *me
     if (cache->count > CACHED_MAX) {
         for (size_t i = 0; i < authors->count; i++) {
             free(authors->items[i]->mentions.unpacked);
-            authors->items[i]->mentions.unpacked = NULL;
+            authors->items[i]->mentions.unpacked = nullptr;
         }
         cache->count = 0;
     }
     cache->count += mentions->packed;
     mentions->unpacked = calloc(mentions->packed, sizeof(*numbers));
-    numbers = mentions->unpacked != NULL ? mentions->unpacked : cache->spare;
+    numbers = mentions->unpacked != nullptr ? mentions->unpacked : cache->spare;
     for (size_t count = 0; count < mentions->packed; item += size_of(item)) {
         if (*item < MENTIONS_SET)
             numbers[count++] = *item;
@@ -222,7 +224,7 @@ uint32_t mentions_get(const struct authors *authors, const struct author *author
     assert(index < author->stored.mentions);
     if (index >= mentions->packed)
         return mentions->words.items[mentions->packed_words + index - mentions->packed];
-    if (mentions->unpacked != NULL)
+    if (mentions->unpacked != nullptr)
         return mentions->unpacked[index];
     return unpack(authors, &authors->items[author->stored.number]->mentions)[index];
 }
@@ -231,7 +233,7 @@ bool mentions_have(const struct author *author, uint32_t other)
 {
     const struct mentions *mentions = &author->mentions;
 
-    if (mentions->bits != NULL)
+    if (mentions->bits != nullptr)
         return other / BLOCK < mentions->block_count &&
                (mentions->bits[other / BLOCK] >> other % BLOCK & 1) != 0;
     for (size_t at = 0; at < mentions->read; at += size_of(mentions->words.items + at)) {

@@ -7,7 +7,6 @@
 #ifndef GOSSIP_MENTIONS_H
 #define GOSSIP_MENTIONS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -16,7 +15,7 @@ struct authors;
 
 /* Lists of at least this many authors are packed. Tests choose a smaller number, and then lists are
  * packed even if that saves nothing. */
-enum { PACK_LEAST = 256 };
+constexpr int PACK_LEAST = 256;
 
 /* The first word of a set is this value plus the set's number of pairs. The bare value marks the
  * end of the list: a store may drop the author's words after it. */

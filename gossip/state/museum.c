@@ -64,7 +64,7 @@ enum museum_exhibit museum_find(const char *name)
 int museum_save_apart(struct gossip_store *store, const struct gossip_effects *effects)
 {
     struct gossip_record *part = calloc(effects->record_count, sizeof(*part));
-    int error = part == NULL ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
+    int error = part == nullptr ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
 
     for (int clocks = 1; clocks >= 0 && error >= 0; clocks--) {
         size_t count = 0;

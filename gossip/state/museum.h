@@ -10,7 +10,6 @@
 #ifndef GOSSIP_MUSEUM_H
 #define GOSSIP_MUSEUM_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -70,13 +69,13 @@ enum museum_exhibit {
 enum museum_rule { MUSEUM_NO_RULE, MUSEUM_RULES(MUSEUM_RULE_NUMBER) };
 
 #ifdef GOSSIP_MUSEUM
-enum { MUSEUM_IS_BUILT = 1 };
+constexpr int MUSEUM_IS_BUILT = 1;
 extern enum museum_exhibit museum_exhibit; /* The mistake that this process makes. */
 extern enum museum_rule museum_lacking;
 #define MUSEUM(name)       (museum_exhibit == MUSEUM_##name)
 #define MUSEUM_LACKS(name) (museum_lacking == MUSEUM_RULE_##name)
 #else
-enum { MUSEUM_IS_BUILT = 0 };
+constexpr int MUSEUM_IS_BUILT = 0;
 #define MUSEUM(name)       false
 #define MUSEUM_LACKS(name) false
 #endif

@@ -94,10 +94,10 @@ int node_send(struct gossip_node *node, uint32_t number, enum message_kind kind,
     unsigned count;
     int error = GOSSIP_OK;
 
-    if (node->standing.end != NULL)
+    if (node->standing.end != nullptr)
         return GOSSIP_OK; /* The message that we answer has put this node out. */
     /* The peer's address is proven. To unproven addresses this node sends only hellos. */
-    assert(peer->state == GOSSIP_PEER_ALIVE || peer->end != NULL);
+    assert(peer->state == GOSSIP_PEER_ALIVE || peer->end != nullptr);
     assert(plain_size <= sizeof(plain));
     if (!node_pair(node, number))
         return GOSSIP_OK; /* The peer's key is unfit for encryption. Admission refuses such keys. */
@@ -158,9 +158,9 @@ uint64_t cuts_sum(const struct gossip_node *node)
 {
     uint64_t sum = node->records.eviction_sum;
 
-    for (const struct author *author = node->authors.cut; author != NULL;
+    for (const struct author *author = node->authors.cut; author != nullptr;
          author = author->next_cut) {
-        if (author->proof != NULL)
+        if (author->proof != nullptr)
             sum += (get_fixed(author->stored.id, 8) | 1) * author->stored.cut;
     }
     return sum;

@@ -2,13 +2,11 @@
 
 #include <stdlib.h>
 
-enum {
-    /* After this many lost trials in a row the path counts as narrow. Even at 50 % loss that
-     * happens by chance only once in 500 times. */
-    LOST_TO_NARROW = 3 * PATH_TRIALS,
-    KNOWN_MS = 600000, /* How long we trust what we know of a path (RFC 8899, 5.1.1). */
-    ARRIVING_MAX = 64,
-};
+/* After this many lost trials in a row the path counts as narrow. Even at 50 % loss that
+ * happens by chance only once in 500 times. */
+constexpr int LOST_TO_NARROW = 3 * PATH_TRIALS;
+constexpr int KNOWN_MS = 600000; /* How long we trust what we know of a path (RFC 8899, 5.1.1). */
+constexpr int ARRIVING_MAX = 64;
 
 struct pieces {
     struct arriving {
@@ -20,9 +18,9 @@ struct pieces {
     } messages[ARRIVING_MAX];
 };
 
-_Static_assert(PIECES_MAX *(GOSSIP_HELLO_SIZE - BOX_OVERHEAD - PIECE_HEADER_SIZE) >=
-                   GOSSIP_PLAIN_MAX,
-               "no piece is larger than a hello");
+static_assert(PIECES_MAX * (GOSSIP_HELLO_SIZE - BOX_OVERHEAD - PIECE_HEADER_SIZE) >=
+                  GOSSIP_PLAIN_MAX,
+              "no piece is larger than a hello");
 
 void path_forget(struct path *path)
 {
@@ -129,7 +127,7 @@ enum gossip_verdict path_take_piece(struct path *path, struct reader piece, uint
         piece.size - piece.offset !=
             offset_of(size, index + 1, count) - offset_of(size, index, count))
         return GOSSIP_DATAGRAM_MALFORMED;
-    if (path->pieces == NULL && (path->pieces = calloc(1, sizeof(*path->pieces))) == NULL)
+    if (path->pieces == nullptr && (path->pieces = calloc(1, sizeof(*path->pieces))) == nullptr)
         return GOSSIP_DATAGRAM_NO_ROOM;
     message = place_for(path->pieces, *counter - index);
     if (message->counter != *counter - index)
@@ -151,5 +149,5 @@ enum gossip_verdict path_take_piece(struct path *path, struct reader piece, uint
 void path_drop_pieces(struct path *path)
 {
     free(path->pieces);
-    path->pieces = NULL;
+    path->pieces = nullptr;
 }

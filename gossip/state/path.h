@@ -10,12 +10,11 @@
 #include "gossip/format/ack.h"
 #include "gossip/gossip.h"
 
-enum {
-    PATH_TRIALS = 3,
-    BOX_OVERHEAD = GOSSIP_DATAGRAM_MAX - GOSSIP_PLAIN_MAX + 1, /* What a box adds to a message. */
-    PIECE_HEADER_SIZE = 4,
-    PIECES_MAX = 3,
-};
+constexpr int PATH_TRIALS = 3;
+/* What a box adds to a message. */
+constexpr int BOX_OVERHEAD = GOSSIP_DATAGRAM_MAX - GOSSIP_PLAIN_MAX + 1;
+constexpr int PIECE_HEADER_SIZE = 4;
+constexpr int PIECES_MAX = 3;
 
 struct pieces;
 

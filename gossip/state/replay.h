@@ -8,7 +8,6 @@
 
 #include "gossip/limits.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct replay_window {

@@ -5,7 +5,7 @@
 
 /* If a run gets no new part for this time, we no longer spare it. The time must be longer than
  * REPAIR_MAX_MS in pull.c, because a run may wait so long for a lost part. */
-enum { STALLED_MS = 20000 };
+constexpr int STALLED_MS = 20000;
 
 static size_t run_bytes(const struct run *run)
 {
@@ -33,7 +33,7 @@ void runs_remove(struct runs *runs, struct run *run)
 
 void runs_remove_until(struct runs *runs, const uint8_t author[GOSSIP_ID_SIZE], uint64_t seq)
 {
-    for (struct run *run = runs->first, *next; run != NULL; run = next) {
+    for (struct run *run = runs->first, *next; run != nullptr; run = next) {
         next = run->next;
         if (run->last <= seq && memcmp(run->author, author, GOSSIP_ID_SIZE) == 0)
             runs_remove(runs, run);
@@ -42,14 +42,14 @@ void runs_remove_until(struct runs *runs, const uint8_t author[GOSSIP_ID_SIZE], 
 
 void runs_clear(struct runs *runs)
 {
-    while (runs->first != NULL)
+    while (runs->first != nullptr)
         runs_remove(runs, runs->first);
 }
 
 /* Whether any peer has sent a new part of a run with the same beginning since that time. */
 static bool is_under_way(const struct runs *runs, const struct run *run, uint64_t since_ms)
 {
-    for (const struct run *copy = runs->first; copy != NULL; copy = copy->next) {
+    for (const struct run *copy = runs->first; copy != nullptr; copy = copy->next) {
         if (copy->touched_ms >= since_ms && copy->first == run->first &&
             memcmp(copy->author, run->author, GOSSIP_ID_SIZE) == 0)
             return true;
@@ -61,7 +61,7 @@ size_t runs_expire(struct runs *runs, uint64_t before_ms)
 {
     size_t expired = 0;
 
-    for (struct run *run = runs->first, *next; run != NULL; run = next) {
+    for (struct run *run = runs->first, *next; run != nullptr; run = next) {
         next = run->next;
         if (run->touched_ms < before_ms && !is_under_way(runs, run, before_ms)) {
             runs_remove(runs, run);
@@ -98,24 +98,24 @@ size_t run_gaps(const struct run *run, struct wire_gap *ret_gaps, size_t capacit
 struct run *runs_whole_at(const struct runs *runs, const uint8_t author[GOSSIP_ID_SIZE],
                           uint64_t seq)
 {
-    for (struct run *run = runs->first; run != NULL; run = run->next) {
+    for (struct run *run = runs->first; run != nullptr; run = run->next) {
         if (run->first <= seq && run->last >= seq && run_is_whole(run) &&
             memcmp(run->author, author, GOSSIP_ID_SIZE) == 0)
             return run;
     }
-    return NULL;
+    return nullptr;
 }
 
 struct run *runs_at(const struct runs *runs, const uint8_t author[GOSSIP_ID_SIZE], uint64_t seq,
                     uint32_t source)
 {
-    struct run *found = NULL;
+    struct run *found = nullptr;
 
-    for (struct run *run = runs->first; run != NULL; run = run->next) {
+    for (struct run *run = runs->first; run != nullptr; run = run->next) {
         if (run->source != source || run->last < seq ||
             memcmp(run->author, author, GOSSIP_ID_SIZE) != 0)
             continue;
-        if (found == NULL || run->first < found->first)
+        if (found == nullptr || run->first < found->first)
             found = run;
     }
     return found;
@@ -131,7 +131,7 @@ static bool run_reserve(struct runs *runs, struct run *run, size_t end)
         if (capacity > run->size)
             capacity = run->size;
         data = realloc(run->data, capacity);
-        if (data == NULL)
+        if (data == nullptr)
             return false;
         runs->bytes += capacity - run->capacity;
         run->data = data;
@@ -141,7 +141,7 @@ static bool run_reserve(struct runs *runs, struct run *run, size_t end)
         size_t capacity = run->piece_capacity == 0 ? 4 : run->piece_capacity * 2;
         struct run_piece *pieces = realloc(run->pieces, capacity * sizeof(*pieces));
 
-        if (pieces == NULL)
+        if (pieces == nullptr)
             return false;
         runs->bytes += (capacity - run->piece_capacity) * sizeof(*pieces);
         run->pieces = pieces;
@@ -190,8 +190,8 @@ static struct run *run_create(struct runs *runs, const struct wire_run_part *par
 {
     struct run *run = calloc(1, sizeof(*run));
 
-    if (run == NULL)
-        return NULL;
+    if (run == nullptr)
+        return nullptr;
     memcpy(run->author, part->author, GOSSIP_ID_SIZE);
     run->first = part->first;
     run->last = part->last;
@@ -207,12 +207,12 @@ static struct run *run_create(struct runs *runs, const struct wire_run_part *par
 static struct run *run_find(const struct runs *runs, const struct wire_run_part *part,
                             uint32_t source)
 {
-    for (struct run *run = runs->first; run != NULL; run = run->next) {
+    for (struct run *run = runs->first; run != nullptr; run = run->next) {
         if (run->source == source && run->first == part->first && run->last == part->last &&
             memcmp(run->author, part->author, GOSSIP_ID_SIZE) == 0)
             return run;
     }
-    return NULL;
+    return nullptr;
 }
 
 /* What one peer holds: runs or bytes, depending on which limit is exceeded. */
@@ -222,7 +222,7 @@ struct share {
 };
 
 /* A hash table with room for a peer for each run. */
-enum { SHARES = 2 * GOSSIP_RUNS_HELD };
+constexpr int SHARES = 2 * GOSSIP_RUNS_HELD;
 
 static struct share *share_of(struct share shares[SHARES], uint32_t source)
 {
@@ -251,7 +251,7 @@ static bool is_growing(const struct runs *runs, const struct run *run)
 /* Whether a run that lies wholly before this one in its author's log is still on its way. */
 static bool waits_for_earlier(const struct runs *runs, const struct run *run)
 {
-    for (const struct run *other = runs->first; other != NULL; other = other->next) {
+    for (const struct run *other = runs->first; other != nullptr; other = other->next) {
         if (other->last < run->first && memcmp(other->author, run->author, GOSSIP_ID_SIZE) == 0 &&
             is_growing(runs, other))
             return true;
@@ -264,11 +264,11 @@ static bool waits_for_earlier(const struct runs *runs, const struct run *run)
  * Returns NULL if there is none, or if only one peer sends. */
 static const struct run *find_leading(const struct runs *runs)
 {
-    const struct run *leading = NULL;
+    const struct run *leading = nullptr;
     bool has_rivals = false;
     size_t most = 0;
 
-    for (const struct run *run = runs->first; run != NULL; run = run->next) {
+    for (const struct run *run = runs->first; run != nullptr; run = run->next) {
         size_t arrived = run_arrived(run);
 
         has_rivals = has_rivals || run->source != runs->first->source;
@@ -277,30 +277,30 @@ static const struct run *find_leading(const struct runs *runs)
             leading = run;
         }
     }
-    return has_rivals ? leading : NULL;
+    return has_rivals ? leading : nullptr;
 }
 
 /* While there is too much, drops the oldest run of the peer that holds the most, but never kept or
  * the leading run. */
 static size_t runs_trim(struct runs *runs, const struct run *kept)
 {
-    const struct run *leading = runs->bytes > GOSSIP_RUNS_BYTES ? find_leading(runs) : NULL;
+    const struct run *leading = runs->bytes > GOSSIP_RUNS_BYTES ? find_leading(runs) : nullptr;
     size_t dropped = 0;
 
     while (runs->count > GOSSIP_RUNS_HELD || runs->bytes > GOSSIP_RUNS_BYTES) {
         bool by_count = runs->count > GOSSIP_RUNS_HELD;
-        struct run *oldest = NULL;
-        struct share shares[SHARES] = {0};
+        struct run *oldest = nullptr;
+        struct share shares[SHARES] = {};
         size_t most = 0;
 
-        for (const struct run *run = runs->first; run != NULL; run = run->next)
+        for (const struct run *run = runs->first; run != nullptr; run = run->next)
             share_of(shares, run->source)->held += by_count || run == leading ? 1 : run_bytes(run);
-        for (struct run *run = runs->first; run != NULL; run = run->next) {
+        for (struct run *run = runs->first; run != nullptr; run = run->next) {
             size_t held;
 
             if (run == kept || run == leading)
                 continue;
-            if (oldest != NULL && run->source == oldest->source) {
+            if (oldest != nullptr && run->source == oldest->source) {
                 oldest = run;
                 continue;
             }
@@ -310,7 +310,7 @@ static size_t runs_trim(struct runs *runs, const struct run *kept)
                 oldest = run;
             }
         }
-        if (oldest == NULL)
+        if (oldest == nullptr)
             break; /* Only those are left. Two runs are always within the limits. */
         runs_remove(runs, oldest);
         dropped++;
@@ -326,9 +326,9 @@ enum runs_outcome runs_take(struct runs *runs, const struct wire_run_part *part,
     bool is_new;
 
     *ret_dropped = 0;
-    if (run == NULL)
+    if (run == nullptr)
         run = run_create(runs, part, source);
-    if (run == NULL)
+    if (run == nullptr)
         return RUNS_NO_MEMORY;
     if (run->size != part->size ||
         (run->piece_count == RUN_PIECES_MAX && run_is_apart(run, part->offset, end))) {
@@ -341,12 +341,12 @@ enum runs_outcome runs_take(struct runs *runs, const struct wire_run_part *part,
         return RUNS_NO_MEMORY;
     }
     is_new = run_mark(run, part->offset, end);
-    if (part->seal != NULL && !run->has_seal) {
+    if (part->seal != nullptr && !run->has_seal) {
         run->has_seal = true;
         memcpy(run->seal, part->seal, GOSSIP_SIGNATURE_SIZE);
         is_new = true;
     }
-    if (part->link != NULL && !run->has_link) {
+    if (part->link != nullptr && !run->has_link) {
         run->has_link = true;
         memcpy(run->link, part->link, WIRE_LINK_SIZE);
         is_new = true;
@@ -359,7 +359,7 @@ enum runs_outcome runs_take(struct runs *runs, const struct wire_run_part *part,
     }
     if (is_new) {
         memcpy(run->data + part->offset, part->data.data, part->data.size);
-        if (part->previous != NULL)
+        if (part->previous != nullptr)
             memcpy(run->previous, part->previous, GOSSIP_HASH_SIZE);
         run->touched_ms = now_ms;
         *place_of(runs, run) = run->next;

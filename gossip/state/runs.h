@@ -11,7 +11,7 @@
 
 /* Pieces of one run. Honest parts carry more than 512 bytes, so even the longest run never comes in
  * this many. Tracking smaller parts would cost more than they bring. */
-enum { RUN_PIECES_MAX = 4096 };
+constexpr int RUN_PIECES_MAX = 4096;
 
 struct run_piece {
     uint32_t start;

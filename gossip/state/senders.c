@@ -23,9 +23,9 @@ const struct gossip_address *senders_find(const struct senders *senders, const s
         if (run->first > delivery)
             continue;
         if (delivery - run->first >= run->count || run->peer == NO_PEER)
-            return NULL;
+            return nullptr;
         *ret_is_pulled = run->is_pulled;
         return &peers->items[run->peer]->address;
     }
-    return NULL;
+    return nullptr;
 }

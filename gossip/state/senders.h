@@ -7,7 +7,7 @@
 
 #include "gossip/state/peers.h"
 
-enum { SENDERS_KEPT = 1024 };
+constexpr int SENDERS_KEPT = 1024;
 
 /* Deliveries in a row that one peer has brought. */
 struct senders_run {

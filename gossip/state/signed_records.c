@@ -48,7 +48,7 @@ const struct signed_record *records_find(const struct records *records,
 
     if (place < records->count && memcmp(records->items[place]->id, id, GOSSIP_ID_SIZE) == 0)
         return records->items[place];
-    return NULL;
+    return nullptr;
 }
 
 static void insert(struct signed_record **items, size_t *count, struct signed_record *record)
@@ -68,7 +68,7 @@ static int compare_names(const void *item, const void *key)
 
     if (a->digits != b->digits)
         return a->digits < b->digits ? -1 : 1;
-    return b->record == NULL ? 1 : memcmp(a->record->id, b->record->id, GOSSIP_ID_SIZE);
+    return b->record == nullptr ? 1 : memcmp(a->record->id, b->record->id, GOSSIP_ID_SIZE);
 }
 
 static void add_name(struct records *records, const uint8_t *key,
@@ -103,7 +103,7 @@ static void add_names(struct records *records, const struct gossip_crypto *crypt
 const struct signed_record *records_next_about(const struct records *records, uint8_t type,
                                                const uint8_t *key, size_t *place)
 {
-    struct record_name name = {get_fixed(key, 8), NULL};
+    struct record_name name = {get_fixed(key, 8), nullptr};
 
     if (*place == 0)
         *place =
@@ -114,7 +114,7 @@ const struct signed_record *records_next_about(const struct records *records, ui
         if (record->type == type || type == 0)
             return record;
     }
-    return NULL;
+    return nullptr;
 }
 
 int records_add(struct records *records, const struct gossip_crypto *crypto, const uint8_t *bytes,
@@ -125,7 +125,7 @@ int records_add(struct records *records, const struct gossip_crypto *crypto, con
                       records->name_count + 1 + GOSSIP_EVICTION_EPOCHS_MAX, sizeof(*names));
     struct signed_record *record;
 
-    if (names == NULL)
+    if (names == nullptr)
         return GOSSIP_ERR_NOMEM;
     records->names = names;
     if (records->count == records->capacity) {
@@ -133,21 +133,21 @@ int records_add(struct records *records, const struct gossip_crypto *crypto, con
         struct signed_record **items = realloc(records->items, capacity * sizeof(*items));
         struct gossip_piece *pieces;
 
-        if (items == NULL)
+        if (items == nullptr)
             return GOSSIP_ERR_NOMEM;
         records->items = items;
         items = realloc(records->evictions, capacity * sizeof(*items));
-        if (items == NULL)
+        if (items == nullptr)
             return GOSSIP_ERR_NOMEM;
         records->evictions = items;
         pieces = realloc(records->pieces, (capacity + 1) * sizeof(*pieces));
-        if (pieces == NULL)
+        if (pieces == nullptr)
             return GOSSIP_ERR_NOMEM;
         records->pieces = pieces;
         records->capacity = capacity;
     }
     record = malloc(sizeof(*record) + size);
-    if (record == NULL)
+    if (record == nullptr)
         return GOSSIP_ERR_NOMEM;
     record_id(crypto, bytes, size, record->id);
     record->type = bytes[0];
@@ -155,7 +155,7 @@ int records_add(struct records *records, const struct gossip_crypto *crypto, con
     record->size = size;
     memcpy(record->bytes, bytes, size);
 
-    assert(records_find(records, record->id) == NULL);
+    assert(records_find(records, record->id) == nullptr);
     insert(records->items, &records->count, record);
     if (record->type == GOSSIP_SIGNED_EVICTION) {
         insert(records->evictions, &records->eviction_count, record);

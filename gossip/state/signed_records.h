@@ -11,7 +11,7 @@
 
 /* A start checks the id of each record, which shows any damage. It checks the signatures of so many
  * evictions and certificates, and of all members that take part. gossip_verify() checks all. */
-enum { RECORDS_CHECKED = 256 };
+constexpr int RECORDS_CHECKED = 256;
 
 struct signed_record {
     uint8_t id[GOSSIP_HASH_SIZE];

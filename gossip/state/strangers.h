@@ -6,7 +6,7 @@
 
 #include "gossip/format/certificate.h"
 
-enum { STRANGERS_MAX = 16 };
+constexpr int STRANGERS_MAX = 16;
 
 struct stranger {
     uint8_t key[GOSSIP_KEY_SIZE];

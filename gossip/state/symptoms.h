@@ -7,7 +7,7 @@
 
 #include "gossip/gossip.h"
 
-enum { CALLERS_KEPT = 4 };
+constexpr int CALLERS_KEPT = 4;
 
 /* Hellos in a row that have led to nothing. */
 struct vain_hellos {

@@ -10,20 +10,20 @@ struct target *targets_find(struct peers *peers, const struct gossip_address *ad
         if (address_equal(&peers->targets[i].address, address))
             return &peers->targets[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Of the addresses that were only heard of and got a hello, the one that left the most hellos
  * unanswered; NULL if there is none. */
 static struct target *targets_hopeless(struct peers *peers)
 {
-    struct target *hopeless = NULL;
+    struct target *hopeless = nullptr;
 
     for (size_t i = 0; i < peers->target_count; i++) {
         struct target *target = &peers->targets[i];
 
         if (!target->configured && !target->kept && target->tries > 0 &&
-            (hopeless == NULL || target->tries > hopeless->tries))
+            (hopeless == nullptr || target->tries > hopeless->tries))
             hopeless = target;
     }
     return hopeless;
@@ -45,11 +45,11 @@ static bool drop_departed(struct peers *peers)
 
 void targets_make_room(struct peers *peers)
 {
-    struct target *target = NULL;
+    struct target *target = nullptr;
 
     if (peers->target_count == TARGETS_MAX && !drop_departed(peers))
         target = targets_hopeless(peers);
-    if (target != NULL)
+    if (target != nullptr)
         targets_remove(peers, target);
 }
 
@@ -58,7 +58,7 @@ static int targets_reserve(struct peers *peers, size_t count)
     struct target *targets =
         array_reserve(peers->targets, &peers->target_capacity, count, sizeof(*targets));
 
-    if (targets == NULL)
+    if (targets == nullptr)
         return GOSSIP_ERR_NOMEM;
     peers->targets = targets;
     return GOSSIP_OK;
@@ -69,7 +69,7 @@ int targets_add(struct peers *peers, const struct gossip_address *address, uint3
 {
     struct target *target = targets_find(peers, address);
 
-    if (target != NULL) {
+    if (target != nullptr) {
         if (peer != NO_PEER)
             target->peer = peer;
         targets_stir(peers);
@@ -104,7 +104,7 @@ void targets_hand_over(struct peers *peers, uint32_t gone)
         for (uint32_t j = 0; j < peers->count && target->kept && target->peer == gone; j++) {
             const struct peer *heir = peers->items[j];
 
-            if (heir->end == NULL && !heir->has_left &&
+            if (heir->end == nullptr && !heir->has_left &&
                 address_equal(&heir->address, &target->address))
                 target->peer = j;
         }
@@ -164,7 +164,7 @@ int targets_make_room_for(struct peers *peers, const struct gossip_address *addr
 
     for (size_t i = 0; i < count; i++)
         more +=
-            targets_find(peers, &addresses[i]) == NULL && !is_among(addresses, i, &addresses[i]);
+            targets_find(peers, &addresses[i]) == nullptr && !is_among(addresses, i, &addresses[i]);
     if (more > TARGETS_MAX)
         return GOSSIP_ERR_LIMIT;
     error = targets_reserve(peers, peers->target_count + more);
@@ -185,7 +185,7 @@ void target_set_peer(struct peers *peers, struct target *target, uint32_t peer)
 
 bool target_rests(const struct peers *peers, const struct target *target)
 {
-    return !target->urgent && target->once == NULL && target->peer != NO_PEER &&
+    return !target->urgent && target->once == nullptr && target->peer != NO_PEER &&
            (peers->items[target->peer]->state == GOSSIP_PEER_ALIVE ||
             (peers->items[target->peer]->has_left && !target->configured));
 }

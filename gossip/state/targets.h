@@ -8,13 +8,11 @@
 
 struct keyring_entry;
 
-enum {
-    TARGETS_MAX = 1024,
-    /* Hellos to one address that may wait for their welcome. On a slow path the welcome comes
-     * late. */
-    HELLOS_KEPT = 16,
-    SEEKS_KEPT = 4, /* They have their own ring, so that they push no other hello out. */
-};
+constexpr int TARGETS_MAX = 1024;
+/* Hellos to one address that may wait for their welcome. On a slow path the welcome comes
+ * late. */
+constexpr int HELLOS_KEPT = 16;
+constexpr int SEEKS_KEPT = 4; /* They have their own ring, so that they push no other hello out. */
 
 /* An address that we say hello to. */
 struct target {

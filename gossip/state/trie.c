@@ -21,7 +21,7 @@ int trie_reserve(struct trie *trie, size_t authors)
     if (levels <= trie->levels)
         return GOSSIP_OK;
     nodes = calloc(nodes_above(levels), sizeof(*nodes));
-    if (nodes == NULL)
+    if (nodes == nullptr)
         return GOSSIP_ERR_NOMEM;
     free(trie->nodes);
     trie->nodes = nodes;
@@ -32,7 +32,7 @@ int trie_reserve(struct trie *trie, size_t authors)
 void trie_clear(struct trie *trie)
 {
     free(trie->nodes);
-    *trie = (struct trie){0};
+    *trie = (struct trie){};
 }
 
 struct trie_node *trie_at(const struct trie *trie, const uint8_t id[GOSSIP_ID_SIZE], unsigned depth)
@@ -40,7 +40,7 @@ struct trie_node *trie_at(const struct trie *trie, const uint8_t id[GOSSIP_ID_SI
     size_t place = 0;
 
     if (depth >= trie->levels)
-        return NULL;
+        return nullptr;
     if (depth > 0)
         place = (size_t)(get_fixed(id, 8) >> (64 - 4 * depth));
     return &trie->nodes[nodes_above(depth) + place];

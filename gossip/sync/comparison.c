@@ -21,8 +21,8 @@ void comparison_start(struct comparison *comparison, size_t room)
 
 static bool is_within(const struct wire_list *list, const uint8_t *id)
 {
-    return (list->first == NULL || memcmp(id, list->first, GOSSIP_ID_SIZE) >= 0) &&
-           (list->last == NULL || memcmp(id, list->last, GOSSIP_ID_SIZE) <= 0);
+    return (list->first == nullptr || memcmp(id, list->first, GOSSIP_ID_SIZE) >= 0) &&
+           (list->last == nullptr || memcmp(id, list->last, GOSSIP_ID_SIZE) <= 0);
 }
 
 /* Adds an author to our reply, because we have events or a cut of it that the peer lacks. */
@@ -64,7 +64,7 @@ static struct need *add_need(struct comparison *comparison, const uint8_t *id, u
     struct need *need;
 
     if (comparison->need_count == NEEDS_MAX)
-        return NULL;
+        return nullptr;
     need = &comparison->needs[comparison->need_count++];
     memcpy(need->author, id, GOSSIP_ID_SIZE);
     need->last = last;
@@ -115,41 +115,41 @@ static int compare_entry(struct gossip_node *node, uint32_t peer, const uint8_t 
                          const struct digest_entry *entry, struct comparison *comparison)
 {
     uint32_t number = authors_find(&node->authors, entry->id);
-    struct author *author = number == NO_AUTHOR ? NULL : node->authors.items[number];
-    uint64_t have = author == NULL ? 0 : author_have(author);
+    struct author *author = number == NO_AUTHOR ? nullptr : node->authors.items[number];
+    uint64_t have = author == nullptr ? 0 : author_have(author);
     uint8_t head[GOSSIP_SHORT_HASH_SIZE];
 
     /* A peer that does not know of the cut may still add events behind it. */
-    if (author != NULL && author->stored.cut != 0 && entry->have >= author->stored.cut)
+    if (author != nullptr && author->stored.cut != 0 && entry->have >= author->stored.cut)
         reissue_shown(node, peer, number, entry->have);
-    if (author != NULL && author->stored.cut != 0 && entry->cut == author->stored.cut)
+    if (author != nullptr && author->stored.cut != 0 && entry->cut == author->stored.cut)
         reissue_knows(node, peer, number);
-    if (MUSEUM(MERGE_DIGEST) && author != NULL && entry->have > have)
+    if (MUSEUM(MERGE_DIGEST) && author != nullptr && entry->have > have)
         return gossip_vclock_raise(&node->have, number, entry->have);
-    if (author == NULL && budget_postpones_author(node, peer, entry->id, 1))
+    if (author == nullptr && budget_postpones_author(node, peer, entry->id, 1))
         return GOSSIP_OK;
     /* The lesser of two cuts counts. So the node with the greater cut, or with none, asks. */
-    if (is_cut_before(entry->cut, author == NULL ? 0 : author->stored.cut)) {
+    if (is_cut_before(entry->cut, author == nullptr ? 0 : author->stored.cut)) {
         struct need *need = add_need(comparison, entry->id, entry->have);
 
-        if (need != NULL)
+        if (need != nullptr)
             need->cut = entry->cut;
         return GOSSIP_OK;
     }
-    if (author != NULL && author->refused != 0 && entry->have >= author->refused)
+    if (author != nullptr && author->refused != 0 && entry->have >= author->refused)
         return receive_disagreement(node, number, peer, author->refused);
     if (entry->have > have) {
-        if (author != NULL && author_is_contested(author, have + 1)) {
+        if (author != nullptr && author_is_contested(author, have + 1)) {
             /* The peer does not know of the cut. */
             show_author(node, exchange, author, comparison);
             return GOSSIP_OK;
         }
         if (!budget_postpones_author(node, peer, entry->id, have + 1))
             add_need(comparison, entry->id, entry->have);
-        return author == NULL ? GOSSIP_OK
-                              : compare_held(node, peer, exchange, entry, author, comparison);
+        return author == nullptr ? GOSSIP_OK
+                                 : compare_held(node, peer, exchange, entry, author, comparison);
     }
-    if (author == NULL)
+    if (author == nullptr)
         return GOSSIP_OK;
     if (entry->cut != author->stored.cut ||
         (entry->have < have && !is_on_its_way(node, author, entry->have, comparison)))
@@ -169,8 +169,8 @@ int compare_authors(struct gossip_node *node, uint32_t peer, const uint8_t *exch
     const struct authors *authors = &node->authors;
     struct reader reader = {list->entries.data, list->entries.size, 0, false};
     struct digest_entry entry;
-    const uint8_t *before = NULL;
-    size_t place = list->first == NULL ? 0 : authors_place(authors, list->first);
+    const uint8_t *before = nullptr;
+    size_t place = list->first == nullptr ? 0 : authors_place(authors, list->first);
 
     while (digest_entry_read(&reader, before, &entry)) {
         int error;
@@ -196,7 +196,7 @@ int compare_authors(struct gossip_node *node, uint32_t peer, const uint8_t *exch
     }
     if (reader.failed)
         return 0;
-    if (is_complete && list->first == NULL && list->last == NULL)
+    if (is_complete && list->first == nullptr && list->last == nullptr)
         holdings_note_list(node->peers.items[peer]);
     for (; is_complete && place < authors->count; place++) {
         const struct author *author = authors->items[authors->by_id[place]];
@@ -222,14 +222,14 @@ bool compare_records(struct gossip_node *node, const struct wire_list *list, boo
                      struct comparison *comparison)
 {
     const struct records *records = &node->records;
-    size_t place = list->first == NULL ? 0 : records_place(records, list->first);
-    const uint8_t *before = NULL;
+    size_t place = list->first == nullptr ? 0 : records_place(records, list->first);
+    const uint8_t *before = nullptr;
 
-    assert(list->entries.data != NULL || list->entries.size == 0);
+    assert(list->entries.data != nullptr || list->entries.size == 0);
     for (size_t i = 0; i < list->entries.size; i += GOSSIP_ID_SIZE) {
         const uint8_t *id = list->entries.data + i;
 
-        if (!is_within(list, id) || (before != NULL && memcmp(before, id, GOSSIP_ID_SIZE) >= 0))
+        if (!is_within(list, id) || (before != nullptr && memcmp(before, id, GOSSIP_ID_SIZE) >= 0))
             return false;
         before = id;
         for (; is_complete && place < records->count; place++) {
@@ -240,7 +240,7 @@ bool compare_records(struct gossip_node *node, const struct wire_list *list, boo
             else if (order > 0)
                 break;
         }
-        if (records_find(records, id) == NULL && comparison->record_count < NEEDED_RECORDS_MAX &&
+        if (records_find(records, id) == nullptr && comparison->record_count < NEEDED_RECORDS_MAX &&
             !budget_postpones_record(node, id))
             memcpy(comparison->records + GOSSIP_ID_SIZE * comparison->record_count++, id,
                    GOSSIP_ID_SIZE);

@@ -7,11 +7,9 @@
 
 #include "gossip/sync/fetch/pull.h"
 
-enum {
-    /* Bytes in a digest for entries, after all other fields and the signature. */
-    LIST_ROOM = 860,
-    RECORDS_ROOM = 20 * GOSSIP_ID_SIZE,
-};
+/* Bytes in a digest for entries, after all other fields and the signature. */
+constexpr int LIST_ROOM = 860;
+constexpr int RECORDS_ROOM = 20 * GOSSIP_ID_SIZE;
 
 struct comparison {
     struct need needs[NEEDS_MAX];

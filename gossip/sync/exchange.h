@@ -11,7 +11,7 @@ enum gossip_verdict exchange_receive(struct gossip_node *node, uint32_t peer, st
                                      int *ret_error);
 
 /* About the datagram that begins an exchange. */
-enum { OPENING_BYTES = 250 };
+constexpr int OPENING_BYTES = 250;
 
 /* Whether a routine exchange with peer makes sense now. */
 bool exchange_suits(const struct gossip_node *node, const struct peer *peer);

@@ -6,7 +6,7 @@
 #include "gossip/sync/fetch/audit.h"
 
 /* A branch may never come, so the node waits for one only while the mending makes progress. */
-enum { PATIENCE_MS = 5 * 60000 };
+constexpr int PATIENCE_MS = 5 * 60000;
 
 bool leaving_may_begin(const struct gossip_node *node)
 {
@@ -20,7 +20,7 @@ bool leaving_may_begin(const struct gossip_node *node)
     bool has_members = false;
 
     /* The node is out already. Let the request go on, so that its caller gets that result. */
-    if (node->has_left || node->standing.end != NULL)
+    if (node->has_left || node->standing.end != nullptr)
         return true;
     for (size_t i = 0; i < node->peers.current_count; i++) {
         const struct peer *peer = node->peers.items[node->peers.current[i]];

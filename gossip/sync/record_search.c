@@ -5,18 +5,16 @@
 #include "gossip/state/outbox.h"
 #include "gossip/sync/comparison.h"
 
-enum {
-    CHILDREN = 16,
-    WORD_SIZE = 4, /* The size of a prefix of an id, and of the sum over a range. */
-    DEPTH_MAX = 2 * WORD_SIZE,
-    HEAD_SIZE = WORD_SIZE + 3,
-    /* Only every fourth exchange begins a search, because a search takes several round trips and
-     * exchanges may follow each other at once. */
-    SEARCH_EVERY = 4,
-    /* A range with at most this many ids is listed, since that takes no more bytes than its
-     * sums. */
-    LISTED_MAX = 4,
-};
+constexpr int CHILDREN = 16;
+constexpr int WORD_SIZE = 4; /* The size of a prefix of an id, and of the sum over a range. */
+constexpr int DEPTH_MAX = 2 * WORD_SIZE;
+constexpr int HEAD_SIZE = WORD_SIZE + 3;
+/* Only every fourth exchange begins a search, because a search takes several round trips and
+ * exchanges may follow each other at once. */
+constexpr int SEARCH_EVERY = 4;
+/* A range with at most this many ids is listed, since that takes no more bytes than its
+ * sums. */
+constexpr int LISTED_MAX = 4;
 
 enum content { SUMS, ALL_IDS, LACKED_IDS, CONTENTS };
 
@@ -39,7 +37,7 @@ static struct range child_of(struct range range, uint64_t index)
 
 static size_t place_of(const struct records *records, uint64_t beginning)
 {
-    uint8_t id[GOSSIP_ID_SIZE] = {0};
+    uint8_t id[GOSSIP_ID_SIZE] = {};
 
     if (beginning > UINT32_MAX)
         return records->count;
@@ -92,7 +90,7 @@ int record_search_offer(struct gossip_node *node, struct peer *peer, bool is_nee
     peer_set_search_turn(peer, is_needed ? (unsigned)peer->search_turn % SEARCH_EVERY + 1 : 0);
     if (peer->search_turn != 1)
         return GOSSIP_OK;
-    describe(&node->records, (struct range){0}, &message);
+    describe(&node->records, (struct range){}, &message);
     return node_send(node, peer->number, MESSAGE_RECORD_SEARCH, bytes, message.size);
 }
 
@@ -113,7 +111,7 @@ static bool compare_ids(struct gossip_node *node, struct range range, struct wir
                         bool is_all, struct comparison *comparison, struct writer *answer)
 {
     struct wire_bytes *lacked = &comparison->shown_records.entries;
-    uint8_t first[GOSSIP_ID_SIZE] = {0};
+    uint8_t first[GOSSIP_ID_SIZE] = {};
     uint8_t last[GOSSIP_ID_SIZE];
 
     memset(last, UINT8_MAX, sizeof(last));
@@ -163,6 +161,7 @@ enum gossip_verdict record_search_receive(struct gossip_node *node, uint32_t pee
     if (answer.size > 0)
         *ret_error = node_send(node, peer, MESSAGE_RECORD_SEARCH, bytes, answer.size);
     if (*ret_error >= 0 && comparison.record_count > 0)
-        *ret_error = pull_begin(node, peer, NULL, 0, comparison.records, comparison.record_count);
+        *ret_error =
+            pull_begin(node, peer, nullptr, 0, comparison.records, comparison.record_count);
     return GOSSIP_DATAGRAM_ACCEPTED;
 }

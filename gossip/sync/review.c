@@ -17,7 +17,7 @@ static bool is_unreviewed(const struct gossip_node *node, const struct peer *pee
  * NULL if none may be asked now. */
 static struct peer *find_unreviewed(const struct gossip_node *node, bool *ret_has_any)
 {
-    struct peer *best = NULL;
+    struct peer *best = nullptr;
 
     for (size_t i = 0; i < node->peers.met_count; i++) {
         struct peer *peer = node->peers.items[node->peers.met[i]];
@@ -30,7 +30,7 @@ static struct peer *find_unreviewed(const struct gossip_node *node, bool *ret_ha
         if (peer->number == node->turns.watched &&
             node->now_ms - peer->in_step_ms >= node_periods(node, MISSED_TO_SILENCE))
             return peer;
-        if (best == NULL || peer->in_step_ms < best->in_step_ms)
+        if (best == nullptr || peer->in_step_ms < best->in_step_ms)
             best = peer;
     }
     return best;
@@ -47,7 +47,7 @@ int review_time(struct gossip_node *node)
         return GOSSIP_OK;
     if (node->pace.interval_ms == node->options.period_ms)
         left -= node->options.fanout; /* The rounds do their part. */
-    while (error >= 0 && (peer = find_unreviewed(node, &has_more)) != NULL && left-- > 0 &&
+    while (error >= 0 && (peer = find_unreviewed(node, &has_more)) != nullptr && left-- > 0 &&
            uplink_take_routine(node, ROUTINE_EXCHANGES, OPENING_BYTES)) {
         uplink_take_turn(node, peer);
         error = exchange_begin(node, peer->number);

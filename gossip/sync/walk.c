@@ -8,14 +8,12 @@
 #include "gossip/state/outbox.h"
 #include "gossip/sync/fetch/pull.h"
 
-enum {
-    /* Bytes of a datagram around its message, and of a message around its two fields. */
-    BOX_SIZE = GOSSIP_BOX_HEADER_SIZE + GOSSIP_BOX_TAG_SIZE,
-    FRAME_SIZE = 1 + 2 + GOSSIP_NONCE_SIZE + 2 * 3,
-    ROOM_MAX = LIST_ROOM,
-    /* A message has room for this many children, and all of them may differ. */
-    DIFFERING_MAX = GOSSIP_PLAIN_MAX / (2 + 16 * DIGEST_CHILD_SIZE) * 16,
-};
+/* Bytes of a datagram around its message, and of a message around its two fields. */
+constexpr int BOX_SIZE = GOSSIP_BOX_HEADER_SIZE + GOSSIP_BOX_TAG_SIZE;
+constexpr int FRAME_SIZE = 1 + 2 + GOSSIP_NONCE_SIZE + 2 * 3;
+constexpr int ROOM_MAX = LIST_ROOM;
+/* A message has room for this many children, and all of them may differ. */
+constexpr int DIFFERING_MAX = GOSSIP_PLAIN_MAX / (2 + 16 * DIGEST_CHILD_SIZE) * 16;
 
 static int send(struct gossip_node *node, uint32_t peer, const struct wire_tree *tree)
 {
@@ -40,8 +38,8 @@ static bool is_sound(const struct wire_tree *tree)
 {
     struct reader ranges = {tree->ranges.data, tree->ranges.size, 0, false};
     struct reader authors = {tree->authors.data, tree->authors.size, 0, false};
-    const struct digest_range *last = NULL;
-    const uint8_t *before = NULL;
+    const struct digest_range *last = nullptr;
+    const uint8_t *before = nullptr;
     struct digest_range range;
     struct digest_entry entry;
 
@@ -83,8 +81,8 @@ static int compare_ranges(struct gossip_node *node, uint32_t peer, const struct 
     struct digest_range range;
     int result = 1;
 
-    while (result == 1 && digest_range_read(&reader, NULL, &range)) {
-        if (range.children != NULL)
+    while (result == 1 && digest_range_read(&reader, nullptr, &range)) {
+        if (range.children != nullptr)
             compare_children(node, peer, tree->exchange, &range, differing);
         else
             result = compare_authors(node, peer, tree->exchange,
@@ -173,7 +171,7 @@ enum gossip_verdict walk_receive(struct gossip_node *node, uint32_t number, stru
      * and finds the rest. */
     if (result >= 0 && !node->peers.items[number]->pull.open &&
         !node->peers.items[number]->pull.is_kept)
-        result = pull_begin(node, number, comparison.needs, comparison.need_count, NULL, 0);
+        result = pull_begin(node, number, comparison.needs, comparison.need_count, nullptr, 0);
     *ret_error = result < 0 ? result : GOSSIP_OK;
     return GOSSIP_DATAGRAM_ACCEPTED;
 }

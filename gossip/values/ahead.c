@@ -6,7 +6,9 @@
 #include "gossip/base/bytes.h"
 
 /* A step of a listing looks at three entries: of the last key, of its own, and of the next. */
-enum { ENTRIES_NEEDED = 3, ENTRIES_MAX = 128, BYTES_MAX = 65536 };
+constexpr int ENTRIES_NEEDED = 3;
+constexpr int ENTRIES_MAX = 128;
+constexpr int BYTES_MAX = 65536;
 
 struct ahead {
     struct gossip_table base;
@@ -77,7 +79,7 @@ static int copy_entry(void *context, const struct gossip_entry *entry)
 
 static bool is_fresh(const struct gossip_node *node, const struct ahead *ahead)
 {
-    return ahead != NULL && memcmp(&ahead->marks, &node->floor.marks, sizeof(ahead->marks)) == 0;
+    return ahead != nullptr && memcmp(&ahead->marks, &node->floor.marks, sizeof(ahead->marks)) == 0;
 }
 
 int ahead_read(const struct gossip_node *node, struct ahead **ahead, const char *key, size_t count)
@@ -92,7 +94,7 @@ int ahead_read(const struct gossip_node *node, struct ahead **ahead, const char 
     if (!node->floor.exists || kept.side > 1 || count <= ENTRIES_NEEDED ||
         (is_fresh(node, copy) && find(copy, (const uint8_t *)key, strlen(key), ENTRIES_NEEDED)))
         return GOSSIP_OK;
-    if (copy == NULL && (copy = *ahead = malloc(sizeof(*copy))) == NULL)
+    if (copy == nullptr && (copy = *ahead = malloc(sizeof(*copy))) == nullptr)
         return GOSSIP_ERR_NOMEM;
     copy->base.ops = &ops;
     copy->table = kept.table;

@@ -4,9 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { CHUNK_SIZE = 65536, CHUNKS_MAX = 255, KEY_MAX = 512 };
+constexpr int CHUNK_SIZE = 65536;
+constexpr int CHUNKS_MAX = 255;
+constexpr int KEY_MAX = 512;
 
-enum { IS_WHOLE = 1, IS_PAST = 2 };
+constexpr int IS_WHOLE = 1;
+constexpr int IS_PAST = 2;
 
 struct getting {
     struct blob_key key;
@@ -66,14 +69,14 @@ int blob_put(struct table_changes *changes, struct blob_key key, const struct wr
     for (; offset <= blob->size && error >= 0; offset += CHUNK_SIZE)
         error = change_chunk(changes, key, offset, blob->data + offset, blob->size - offset);
     for (; offset <= old_size && error >= 0; offset += CHUNK_SIZE)
-        error = change_chunk(changes, key, offset, NULL, 0);
+        error = change_chunk(changes, key, offset, nullptr, 0);
     return error;
 }
 
 int blob_replace(struct gossip_table *table, struct table_changes *changes, struct blob_key key,
                  const struct writer *blob)
 {
-    struct writer old = {0};
+    struct writer old = {};
     int error = blob_get(table, key, &old);
 
     free(old.data);
@@ -85,7 +88,7 @@ int blob_remove(struct table_changes *changes, struct blob_key key, size_t size)
     int error = GOSSIP_OK;
 
     for (size_t offset = 0; offset <= size && error >= 0; offset += CHUNK_SIZE)
-        error = change_chunk(changes, key, offset, NULL, 0);
+        error = change_chunk(changes, key, offset, nullptr, 0);
     return error;
 }
 
@@ -100,8 +103,9 @@ static int remove_entry(void *context, const struct gossip_entry *entry)
 
     if (removing->changes->count >= removing->limit)
         return 1;
-    return table_changes_add(removing->changes, &(struct gossip_entry){entry->space, entry->key,
-                                                                       entry->key_size, NULL, 0});
+    return table_changes_add(
+        removing->changes,
+        &(struct gossip_entry){entry->space, entry->key, entry->key_size, nullptr, 0});
 }
 
 int blobs_remove_all(struct gossip_table *table, uint32_t space, size_t limit,

@@ -7,7 +7,7 @@
 #include "gossip/base/bytes.h"
 
 /* Each item takes at least two bytes, for its two lengths. */
-enum { BLOCK_ITEMS_MAX = BLOCK_MAX / 2 };
+constexpr int BLOCK_ITEMS_MAX = BLOCK_MAX / 2;
 
 /* The filter of one block. The block holds the items that are greater than `before`, up to and
  * including `last`. */
@@ -50,12 +50,12 @@ enum filter_answer block_filters_ask(const struct block_filters *filters, const 
                                      uint16_t hash)
 {
     size_t place = place_of(filters, from);
-    const struct block_filter *filter = place < filters->count ? filters->items[place] : NULL;
+    const struct block_filter *filter = place < filters->count ? filters->items[place] : nullptr;
     const uint8_t *hashes;
     unsigned matches = 0;
 
-    if (filter == NULL || bytes_compare(filter->bytes + filter->last_size, filter->before_size,
-                                        from->bytes, from->size) >= 0)
+    if (filter == nullptr || bytes_compare(filter->bytes + filter->last_size, filter->before_size,
+                                           from->bytes, from->size) >= 0)
         return FILTER_UNKNOWN;
     hashes = filter->bytes + filter->last_size + filter->before_size;
     for (size_t i = 0; i < filter->count; i++) {
@@ -87,12 +87,12 @@ void block_filters_add(struct block_filters *filters, const struct segment_reade
         return;
     items = array_reserve(filters->items, &filters->capacity, filters->count + 1,
                           sizeof(struct block_filter *));
-    if (items == NULL)
+    if (items == nullptr)
         return;
     filters->items = items;
     size = sizeof(*filter) + walk.last.size + before.size + count * sizeof(*hashes);
     filter = malloc(size);
-    if (filter == NULL)
+    if (filter == nullptr)
         return;
     *filter =
         (struct block_filter){(uint16_t)walk.last.size, (uint16_t)before.size, (uint16_t)count};
@@ -111,5 +111,5 @@ void block_filters_clear(struct block_filters *filters)
     for (size_t i = 0; i < filters->count; i++)
         free(filters->items[i]);
     free(filters->items);
-    *filters = (struct block_filters){0};
+    *filters = (struct block_filters){};
 }

@@ -6,7 +6,7 @@
 #include "gossip/base/array.h"
 
 /* Each living key may end a stretch. This is enough for 100,000 of them with 16 bytes each. */
-enum { BYTES_MAX = 6 << 20 };
+constexpr int BYTES_MAX = 6 << 20;
 
 /* A range of keys without a value: it includes from, and ends just short of before. */
 struct keys {
@@ -53,7 +53,7 @@ static void drop_short(struct deleted *deleted, uint64_t count)
 
 void deleted_destroy(struct deleted *deleted)
 {
-    if (deleted == NULL)
+    if (deleted == nullptr)
         return;
     drop_short(deleted, UINT64_MAX);
     free(deleted->items);
@@ -101,11 +101,11 @@ static int replace(struct deleted *deleted, size_t first, size_t end, const char
     size_t size = strlen(from) + 1;
     struct keys *keys;
 
-    if (items == NULL)
+    if (items == nullptr)
         return GOSSIP_ERR_NOMEM;
     deleted->items = items;
     keys = malloc(size_of(from, like->before));
-    if (keys == NULL)
+    if (keys == nullptr)
         return GOSSIP_ERR_NOMEM;
     *keys = *like;
     memcpy(keys->from, from, size);
@@ -131,12 +131,13 @@ static void make_room(struct deleted *deleted)
 
 int deleted_add(struct gossip_node *node, struct deleted **all, const char *key, const char *next)
 {
-    struct keys keys = {.count = 1, .delivery = node->delivery, .before = next == NULL ? "" : next};
-    struct deleted *deleted = *all != NULL ? *all : (*all = calloc(1, sizeof(**all)));
+    struct keys keys = {
+        .count = 1, .delivery = node->delivery, .before = next == nullptr ? "" : next};
+    struct deleted *deleted = *all != nullptr ? *all : (*all = calloc(1, sizeof(**all)));
     size_t first;
     size_t end;
 
-    if (deleted == NULL)
+    if (deleted == nullptr)
         return GOSSIP_ERR_NOMEM;
     check_version(node, deleted);
     make_room(deleted);
@@ -161,7 +162,7 @@ int deleted_remove(struct deleted *deleted, const char *key, const char *next)
     if (place == 0 || compare_end(deleted->items[place - 1], key) <= 0)
         return GOSSIP_OK;
     whole = deleted->items[place - 1];
-    if (next != NULL && compare_end(whole, next) > 0) {
+    if (next != nullptr && compare_end(whole, next) > 0) {
         whole->count = (whole->count + 1) / 2;
         error = replace(deleted, place, place, next, whole);
     }
@@ -183,11 +184,11 @@ int deleted_remove(struct deleted *deleted, const char *key, const char *next)
 const char *deleted_find(struct gossip_node *node, struct deleted *deleted, const char *key,
                          uint64_t delivery)
 {
-    size_t place = deleted == NULL ? 0 : place_of(deleted, key);
+    size_t place = deleted == nullptr ? 0 : place_of(deleted, key);
 
     if (place == 0 || compare_end(deleted->items[place - 1], key) <= 0 ||
         deleted->items[place - 1]->delivery > delivery)
-        return NULL;
+        return nullptr;
     check_version(node, deleted);
-    return deleted->count == 0 ? NULL : deleted->items[place - 1]->before;
+    return deleted->count == 0 ? nullptr : deleted->items[place - 1]->before;
 }

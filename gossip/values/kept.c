@@ -7,7 +7,9 @@
 
 /* A tombstone is recognised by its size, since no excerpt is that short. A patch is applied in
  * small steps, because each event may dirty another page of the database. */
-enum { TOMBSTONE_SIZE = 1, APPLIED_AT_ONCE = 64, APPLIED_BYTES = 65536 };
+constexpr int TOMBSTONE_SIZE = 1;
+constexpr int APPLIED_AT_ONCE = 64;
+constexpr int APPLIED_BYTES = 65536;
 
 /* The links to one seal, as stored: a byte that counts the kept events which use them, and then the
  * links of the event that is farthest from the seal. */
@@ -41,7 +43,7 @@ struct kept kept_spare(const struct gossip_node *node)
  * it whole, because it never runs the sweep that applies a patch. */
 struct kept kept_taken(const struct gossip_node *node)
 {
-    return node->floor.marks.kept > 0 && node->options.transport != NULL
+    return node->floor.marks.kept > 0 && node->options.transport != nullptr
                ? (struct kept){node->floor.table, kept_of(node).side | SIDE_PATCHED,
                                node->contexts.references}
                : kept_spare(node);
@@ -51,7 +53,7 @@ void kept_event_clear(struct kept_event *event)
 {
     free(event->bytes.data);
     free(event->links.data);
-    *event = (struct kept_event){0};
+    *event = (struct kept_event){};
 }
 
 static struct blob_key key_of(struct kept kept, const struct place *place)
@@ -72,7 +74,7 @@ void kept_name_links(const struct excerpt *excerpt, uint8_t ret_key[LINKS_KEY_SI
 
 bool kept_shares_links(const struct excerpt *excerpt)
 {
-    return excerpt->seal != NULL && excerpt->link_count > 0;
+    return excerpt->seal != nullptr && excerpt->link_count > 0;
 }
 
 enum { FOUND_EVENT = 1, FOUND_TOMBSTONE };
@@ -120,7 +122,7 @@ static int next_place(struct kept kept, const char *key, struct place *place)
         found = seek(kept, &from, place);
         if (found > 0 && place_compare(place, &from) <= 0)
             return GOSSIP_ERR_DAMAGED;
-        if (found > 0 && key != NULL && strcmp(key, place_key(place)) != 0)
+        if (found > 0 && key != nullptr && strcmp(key, place_key(place)) != 0)
             return 0;
     } while (found == FOUND_TOMBSTONE);
     return found;
@@ -128,7 +130,7 @@ static int next_place(struct kept kept, const char *key, struct place *place)
 
 int kept_next_place(struct kept kept, struct place *place)
 {
-    return next_place(kept, NULL, place);
+    return next_place(kept, nullptr, place);
 }
 
 struct visitor {
@@ -149,7 +151,7 @@ static int visit_first_chunk(void *context, const struct gossip_entry *entry)
 
 int kept_visit_places(struct kept kept, kept_place_visit *visit, void *context)
 {
-    struct place place = {0};
+    struct place place = {};
     int result = GOSSIP_OK;
 
     if ((kept.side & SIDE_PATCHED) == 0)
@@ -192,7 +194,7 @@ int kept_next(struct kept kept, const char *key, struct kept_event *event)
     static const uint8_t least[GOSSIP_ID_SIZE];
     int found;
 
-    if (key != NULL && event->place.size == 0)
+    if (key != nullptr && event->place.size == 0)
         place_make(key, least, 0, &event->place);
     found = next_place(kept, key, &event->place);
     if (found <= 0)
@@ -230,7 +232,7 @@ static int find_links(struct kept_changes *changes, const struct excerpt *excerp
                                                changes->link_count + 1, sizeof(*links));
     struct shared_links *added;
 
-    if (links == NULL)
+    if (links == nullptr)
         return GOSSIP_ERR_NOMEM;
     changes->links = links;
     added = &links[changes->link_count];
@@ -241,7 +243,7 @@ static int find_links(struct kept_changes *changes, const struct excerpt *excerp
     if (links != added)
         return GOSSIP_OK;
     changes->link_count++;
-    added->blob = (struct writer){0};
+    added->blob = (struct writer){};
     return blob_get(changes->kept.table, links_key(changes->kept, added->key), &added->blob);
 }
 
@@ -290,11 +292,11 @@ int kept_add_bare(struct kept_changes *changes, const struct place *place,
                   const struct excerpt *excerpt)
 {
     struct excerpt stored = *excerpt;
-    struct writer blob = {0};
+    struct writer blob = {};
     int error;
 
     if (kept_shares_links(excerpt))
-        stored.links = NULL;
+        stored.links = nullptr;
     excerpt_write(&stored, &blob);
     error = references_pack(changes->kept.references, excerpt->frame.new_count)
                 ? references_pack_blob(changes->kept.references, &blob)
@@ -337,7 +339,7 @@ int kept_remove(struct kept_changes *changes, const struct kept_event *event)
 
 int kept_add_tombstone(struct kept_changes *changes, const struct place *place)
 {
-    uint8_t bytes[TOMBSTONE_SIZE] = {0};
+    uint8_t bytes[TOMBSTONE_SIZE] = {};
 
     return blob_put(&changes->table, key_of(changes->kept, place),
                     &(struct writer){.data = bytes, .size = sizeof(bytes)}, 0);
@@ -391,7 +393,7 @@ static int move_links(struct kept_changes *changes, struct writer *blob)
 static int move_events(struct kept_changes *changes, struct writer *blob)
 {
     struct kept patch = other_side(changes->kept);
-    struct kept_event old = {0};
+    struct kept_event old = {};
     int result = GOSSIP_OK;
 
     for (size_t i = 0, bytes = 0; i < APPLIED_AT_ONCE && bytes < APPLIED_BYTES && result >= 0 &&
@@ -416,7 +418,7 @@ static int move_events(struct kept_changes *changes, struct writer *blob)
  * touching any links. */
 int kept_apply_patch(struct kept_changes *changes)
 {
-    struct writer blob = {0};
+    struct writer blob = {};
     int error = move_links(changes, &blob);
 
     if (error >= 0 && changes->table.count == 0)

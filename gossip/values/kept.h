@@ -17,10 +17,10 @@
 #include "gossip/values/blobs.h"
 
 /* Shared links are stored under an author's id and a seal. */
-enum { LINKS_KEY_SIZE = GOSSIP_ID_SIZE + GOSSIP_SIGNATURE_SIZE };
+constexpr int LINKS_KEY_SIZE = GOSSIP_ID_SIZE + GOSSIP_SIGNATURE_SIZE;
 
 /* The bytes that an excerpt and its place add to an event, about. */
-enum { WEIGHT_OF_PROOF = 250 };
+constexpr int WEIGHT_OF_PROOF = 250;
 
 /* The table has two "sides" for kept events: one in use, and a spare on which a new floor is
  * gathered. This names one of them. */

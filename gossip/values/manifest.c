@@ -4,7 +4,8 @@
 
 #include "gossip/base/bytes.h"
 
-enum { MANIFEST_MAX = (3 + SEGMENTS_MAX) * (2 * VARINT_MAX_SIZE + 2) + LEVELS * (2 + ITEM_MAX) };
+constexpr int MANIFEST_MAX =
+    (3 + SEGMENTS_MAX) * (2 * VARINT_MAX_SIZE + 2) + LEVELS * (2 + ITEM_MAX);
 
 static const uint8_t name[] = {'k', 'e', 'y', 's'};
 
@@ -23,9 +24,9 @@ static bool read_segment(struct reader *reader, struct manifest *manifest)
         (struct segment){number, (unsigned)level, (enum segment_state)state, mark};
     if (state == SEGMENT_GROWING) {
         uint64_t size = read_varint(reader);
-        const uint8_t *bytes = size < ITEM_MAX ? read_bytes(reader, (size_t)size) : NULL;
+        const uint8_t *bytes = size < ITEM_MAX ? read_bytes(reader, (size_t)size) : nullptr;
 
-        if (bytes == NULL || size == 0 || manifest->merged[level].size > 0)
+        if (bytes == nullptr || size == 0 || manifest->merged[level].size > 0)
             return false;
         item_set(&manifest->merged[level], bytes, (size_t)size);
     }
@@ -46,10 +47,8 @@ static int take_manifest(void *context, const struct gossip_entry *entry)
     return reader.failed ? GOSSIP_ERR_DAMAGED : 1;
 }
 
-static int refuse_block(void *context, const struct gossip_entry *entry)
+static int refuse_block(void *, const struct gossip_entry *)
 {
-    (void)context;
-    (void)entry;
     return GOSSIP_ERR_DAMAGED;
 }
 
@@ -61,7 +60,7 @@ int manifest_load(struct manifest *manifest, struct gossip_table *table)
     /* Blocks without a manifest mean damage. If we took the index for empty, new segments would
      * reuse the numbers of those blocks. */
     if (found == 0)
-        found = table->ops->scan(table, SPACE_BLOCKS, name, 0, refuse_block, NULL);
+        found = table->ops->scan(table, SPACE_BLOCKS, name, 0, refuse_block, nullptr);
     return found < 0 ? found : GOSSIP_OK;
 }
 
@@ -93,7 +92,7 @@ int manifest_write(const struct manifest *manifest, struct table_changes *change
 struct segment *manifest_add(struct manifest *manifest, unsigned level, enum segment_state state)
 {
     if (manifest->count == SEGMENTS_MAX)
-        return NULL;
+        return nullptr;
     manifest->segments[manifest->count] =
         (struct segment){++manifest->last_number, level, state, manifest->mark};
     return &manifest->segments[manifest->count++];

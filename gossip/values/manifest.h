@@ -7,12 +7,10 @@
 
 #include "gossip/values/segment.h"
 
-enum {
-    MERGED_AT_ONCE = 8,
-    LEVELS = 16, /* Enough for ever: it takes 8^15 flushes to reach the last level. */
-    /* Room for what each level has at rest, and for the flushes during a long merge. */
-    SEGMENTS_MAX = 12 * LEVELS,
-};
+constexpr int MERGED_AT_ONCE = 8;
+constexpr int LEVELS = 16; /* Enough for ever: it takes 8^15 flushes to reach the last level. */
+/* Room for what each level has at rest, and for the flushes during a long merge. */
+constexpr int SEGMENTS_MAX = 12 * LEVELS;
 
 enum segment_state {
     SEGMENT_LIVE,    /* It is complete, and readers use it. */

@@ -6,13 +6,11 @@
 #include "gossip/base/least.h"
 #include "gossip/values/siblings.h"
 
-enum {
-    NEIGHBOURS = 64,         /* So many deliveries are looked at together, */
-    NEIGHBOUR_BYTES = 65536, /* unless they have more bytes than this. */
-    SMALL_SIZE = 1024,       /* A larger event shares its pages with few others. */
-    MARKS_PER_BYTE = 4,
-    BYTES_MAX = 4 << 20, /* Of all marks. */
-};
+constexpr int NEIGHBOURS = 64;         /* So many deliveries are looked at together, */
+constexpr int NEIGHBOUR_BYTES = 65536; /* unless they have more bytes than this. */
+constexpr int SMALL_SIZE = 1024;       /* A larger event shares its pages with few others. */
+constexpr int MARKS_PER_BYTE = 4;
+constexpr int BYTES_MAX = 4 << 20; /* Of all marks. */
 
 enum mark { MARK_UNKNOWN, MARK_OTHER, MARK_PLAIN };
 
@@ -43,22 +41,22 @@ static void forget(struct plain_puts *puts)
     for (size_t i = 0; i < puts->count; i++)
         free(puts->authors[i].bytes);
     free(puts->authors);
-    *puts = (struct plain_puts){0};
+    *puts = (struct plain_puts){};
 }
 
 void plain_puts_destroy(struct plain_puts *puts)
 {
-    if (puts != NULL)
+    if (puts != nullptr)
         forget(puts);
     free(puts);
 }
 
 static enum mark mark_of(const struct plain_puts *puts, struct gossip_dot dot)
 {
-    const struct marks *marks = dot.author < puts->count ? &puts->authors[dot.author] : NULL;
-    uint64_t place = marks == NULL ? 0 : dot.seq - marks->floor - 1;
+    const struct marks *marks = dot.author < puts->count ? &puts->authors[dot.author] : nullptr;
+    uint64_t place = marks == nullptr ? 0 : dot.seq - marks->floor - 1;
 
-    if (marks == NULL || place / MARKS_PER_BYTE >= marks->size)
+    if (marks == nullptr || place / MARKS_PER_BYTE >= marks->size)
         return MARK_UNKNOWN;
     return (enum mark)(marks->bytes[place / MARKS_PER_BYTE] >> place % MARKS_PER_BYTE * 2 & 3);
 }
@@ -73,8 +71,8 @@ static struct marks *cover(const struct gossip_node *node, struct plain_puts *pu
 
     if (number >= puts->count) {
         marks = realloc(puts->authors, node->authors.count * sizeof(*marks));
-        if (marks == NULL)
-            return NULL;
+        if (marks == nullptr)
+            return nullptr;
         memset(marks + puts->count, 0, (node->authors.count - puts->count) * sizeof(*marks));
         puts->authors = marks;
         puts->count = node->authors.count;
@@ -89,8 +87,8 @@ static struct marks *cover(const struct gossip_node *node, struct plain_puts *pu
     if (size <= marks->size)
         return marks;
     if (size - marks->size > BYTES_MAX - puts->bytes ||
-        (bytes = realloc(marks->bytes, (size_t)size)) == NULL)
-        return NULL;
+        (bytes = realloc(marks->bytes, (size_t)size)) == nullptr)
+        return nullptr;
     memset(bytes + marks->size, 0, (size_t)size - marks->size);
     puts->bytes += (size_t)size - marks->size;
     *marks = (struct marks){marks->floor, bytes, (size_t)size};
@@ -117,8 +115,8 @@ static int note(void *context, const struct gossip_record *record)
     look->delivery = event->delivery;
     look->bytes += event->body_size;
     marks = cover(look->node, look->puts, event->author);
-    place = marks == NULL ? 0 : event->seq - marks->floor - 1;
-    if (marks != NULL && place / MARKS_PER_BYTE < marks->size &&
+    place = marks == nullptr ? 0 : event->seq - marks->floor - 1;
+    if (marks != nullptr && place / MARKS_PER_BYTE < marks->size &&
         frame_read(event->body, event->body_size, &frame)) {
         beside_field_find(&frame, &beside);
         is_plain = beside.count == 0 && payload_find(&frame, &payload, &size);
@@ -133,10 +131,10 @@ int plain_puts_has(struct gossip_node *node, struct plain_puts **puts, struct go
     struct look look = {.node = node, .until = UINT64_MAX};
     int result = GOSSIP_OK;
 
-    if (*puts == NULL && (*puts = calloc(1, sizeof(**puts))) == NULL)
+    if (*puts == nullptr && (*puts = calloc(1, sizeof(**puts))) == nullptr)
         return GOSSIP_ERR_NOMEM;
     look.puts = *puts;
-    if (cover(node, *puts, dot.author) == NULL)
+    if (cover(node, *puts, dot.author) == nullptr)
         return 0;
     if (mark_of(*puts, dot) == MARK_UNKNOWN)
         result = events_read(&node->contexts, dot.author, dot.seq, dot.seq, note, &look);

@@ -7,11 +7,9 @@
 #include "gossip/base/array.h"
 #include "gossip/base/bytes.h"
 
-enum {
-    NUMBER_SIZE = 8,
-    BLOCK_KEY_MAX = NUMBER_SIZE + ITEM_MAX,
-    LENGTHS_MAX = 4, /* The two varints before an item. */
-};
+constexpr int NUMBER_SIZE = 8;
+constexpr int BLOCK_KEY_MAX = NUMBER_SIZE + ITEM_MAX;
+constexpr int LENGTHS_MAX = 4; /* The two varints before an item. */
 
 const struct item item_end = {1, {0xff}};
 
@@ -33,13 +31,13 @@ int table_changes_add(struct table_changes *changes, const struct gossip_entry *
     struct gossip_entry *entries =
         array_reserve(changes->entries, &changes->capacity, changes->count + 1, sizeof(*entries));
 
-    if (entries == NULL)
+    if (entries == nullptr)
         return GOSSIP_ERR_NOMEM;
     changes->entries = entries;
     copy.key = arena_copy(&changes->arena, entry->key, entry->key_size);
-    if (entry->value != NULL)
+    if (entry->value != nullptr)
         copy.value = arena_copy(&changes->arena, entry->value, entry->value_size);
-    if (copy.key == NULL || (entry->value != NULL && copy.value == NULL))
+    if (copy.key == nullptr || (entry->value != nullptr && copy.value == nullptr))
         return GOSSIP_ERR_NOMEM;
     entries[changes->count++] = copy;
     return GOSSIP_OK;
@@ -49,7 +47,7 @@ void table_changes_clear(struct table_changes *changes)
 {
     arena_clear(&changes->arena);
     free(changes->entries);
-    *changes = (struct table_changes){0};
+    *changes = (struct table_changes){};
 }
 
 static size_t block_key(uint64_t segment, const struct item *item, uint8_t ret_key[BLOCK_KEY_MAX])
@@ -225,7 +223,7 @@ static int remove_block(void *context, const struct gossip_entry *entry)
     if (removal->has_more)
         return 1;
     return table_changes_add(removal->changes, &(struct gossip_entry){SPACE_BLOCKS, entry->key,
-                                                                      entry->key_size, NULL, 0});
+                                                                      entry->key_size, nullptr, 0});
 }
 
 int segment_remove(uint64_t segment, struct gossip_table *table, size_t limit,

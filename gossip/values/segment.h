@@ -12,31 +12,28 @@
 #include "gossip/base/arena.h"
 #include "gossip/gossip.h"
 
-enum {
-    ITEM_MAX = GOSSIP_VALUE_KEY_MAX + 16,
-    BLOCK_MAX = 2000, /* With its key, so that two blocks fill a page of SQLite. */
-};
+constexpr int ITEM_MAX = GOSSIP_VALUE_KEY_MAX + 16;
+constexpr int BLOCK_MAX = 2000; /* With its key, so that two blocks fill a page of SQLite. */
 
 /* The spaces of the store's table that are in use. */
-enum {
-    SPACE_MANIFEST = 1,
-    SPACE_BLOCKS = 2,
-    SPACE_MARKS = 3,       /* struct floor_marks */
-    SPACE_BASES = 4,       /* By author: struct base. */
-    SPACE_LASTS = 5,       /* By author: its event at the floor, in a struct anchor. */
-    SPACE_AUDITS = 6,      /* By member: the state in which we last compared values. */
-    SPACE_LASTS_AGAIN = 7, /* A copy of SPACE_LASTS, for a recovery. */
-    SPACE_KEPT = 8,        /* The excerpts of kept events, by place. The second side is 9. */
-    /* The links that those excerpts share, by author and seal. The second side is 11. */
-    SPACE_LINKS = 10,
-    SPACE_ARRIVALS = 12, /* When events have arrived. */
-    SPACE_TTL = 13,      /* By time: when to look at a value that expires. */
-    /* Nothing is saved here. A scan may show one entry, whose value of 8 bytes tells how many more
-     * bytes the store's volume has. Programs copy a table's functions, so those cannot grow. */
-    SPACE_VOLUME = 14,
-    SPACE_REFERENCES = 20, /* A second copy of each reference, by index, for a recovery. */
-    SPACE_RECOVERY = 32,   /* Up to 63. Empty, except during a recovery. */
-};
+constexpr int SPACE_MANIFEST = 1;
+constexpr int SPACE_BLOCKS = 2;
+constexpr int SPACE_MARKS = 3;       /* struct floor_marks */
+constexpr int SPACE_BASES = 4;       /* By author: struct base. */
+constexpr int SPACE_LASTS = 5;       /* By author: its event at the floor, in a struct anchor. */
+constexpr int SPACE_AUDITS = 6;      /* By member: the state in which we last compared values. */
+constexpr int SPACE_LASTS_AGAIN = 7; /* A copy of SPACE_LASTS, for a recovery. */
+constexpr int SPACE_KEPT = 8; /* The excerpts of kept events, by place. The second side is 9. */
+/* The links that those excerpts share, by author and seal. The second side is 11. */
+constexpr int SPACE_LINKS = 10;
+constexpr int SPACE_ARRIVALS = 12; /* When events have arrived. */
+constexpr int SPACE_TTL = 13;      /* By time: when to look at a value that expires. */
+/* Nothing is saved here. A scan may show one entry, whose value of 8 bytes tells how many more
+ * bytes the store's volume has. Programs copy a table's functions, so those cannot grow. */
+constexpr int SPACE_VOLUME = 14;
+/* A second copy of each reference, by index, for a recovery. */
+constexpr int SPACE_REFERENCES = 20;
+constexpr int SPACE_RECOVERY = 32; /* Up to 63. Empty, except during a recovery. */
 
 struct item {
     size_t size;

@@ -10,13 +10,13 @@
 
 /* A slot has the top 16 bits of a key's hash. Below them is a delivery number; or else KEPT, an
  * author's number and a seq. 0 is an empty slot. */
-static constexpr unsigned TAG_SHIFT = 48;
-static constexpr unsigned AUTHOR_SHIFT = 32;
-static constexpr uint64_t KEPT = UINT64_C(1) << 47;
+constexpr unsigned TAG_SHIFT = 48;
+constexpr unsigned AUTHOR_SHIFT = 32;
+constexpr uint64_t KEPT = UINT64_C(1) << 47;
 
-static constexpr size_t WAYS = 8; /* One line of the processor's cache. */
-static constexpr size_t SLOTS_LEAST = SHIPPED_OR_SMALL(8192, 8);
-static constexpr size_t SLOTS_MAX = SHIPPED_OR_SMALL(1 << 20, 32);
+constexpr size_t WAYS = 8; /* One line of the processor's cache. */
+constexpr size_t SLOTS_LEAST = SHIPPED_OR_SMALL(8192, 8);
+constexpr size_t SLOTS_MAX = SHIPPED_OR_SMALL(1 << 20, 32);
 
 uint64_t soles_revision(const struct gossip_node *node)
 {

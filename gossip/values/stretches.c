@@ -3,7 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { SETS = 256, WAYS = 8 };
+constexpr int SETS = 256;
+constexpr int WAYS = 8;
 
 static int compare_names(const void *a, const void *b)
 {
@@ -33,19 +34,19 @@ void stretch_find(const struct gossip_node *node, const char *key, uint32_t auth
                                           {names->hashes, names->count * BESIDE_HASH_SIZE}};
     const struct stretch *known;
 
-    *ret_stretch = (struct stretch){0};
+    *ret_stretch = (struct stretch){};
     qsort(names->hashes, names->count, BESIDE_HASH_SIZE, compare_names);
     node->crypto->hash(ret_stretch->id, pieces, sizeof(pieces) / sizeof(*pieces));
-    known = node->stretches == NULL ? NULL : place_of(node, ret_stretch->id);
-    if (known != NULL && memcmp(known->id, ret_stretch->id, GOSSIP_HASH_SIZE) == 0)
+    known = node->stretches == nullptr ? nullptr : place_of(node, ret_stretch->id);
+    if (known != nullptr && memcmp(known->id, ret_stretch->id, GOSSIP_HASH_SIZE) == 0)
         *ret_stretch = *known;
 }
 
 int stretch_keep(struct gossip_node *node, const struct stretch *stretch)
 {
-    if (node->stretches == NULL)
+    if (node->stretches == nullptr)
         node->stretches = calloc(SETS, WAYS * sizeof(*stretch));
-    if (node->stretches == NULL)
+    if (node->stretches == nullptr)
         return GOSSIP_ERR_NOMEM;
     *place_of(node, stretch->id) = *stretch;
     return GOSSIP_OK;
@@ -54,5 +55,5 @@ int stretch_keep(struct gossip_node *node, const struct stretch *stretch)
 void stretches_forget(struct gossip_node *node)
 {
     free(node->stretches);
-    node->stretches = NULL;
+    node->stretches = nullptr;
 }

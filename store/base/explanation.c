@@ -1,7 +1,6 @@
 #include "store/base/explanation.h"
 
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

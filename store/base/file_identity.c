@@ -13,7 +13,9 @@
 #ifndef STATX_BTIME /* musl has statx() only from 1.2.5 on. The layout is that of statx(2). */
 #include <sys/syscall.h>
 
-enum { STATX_INO = 0x100, STATX_SIZE = 0x200, STATX_BTIME = 0x800 };
+constexpr int STATX_INO = 0x100;
+constexpr int STATX_SIZE = 0x200;
+constexpr int STATX_BTIME = 0x800;
 
 struct statx {
     uint32_t stx_mask;
@@ -66,7 +68,7 @@ static bool identify_machine(struct file_identity *identity)
 int file_identity_read(const char *path, struct file_identity *ret_identity,
                        struct explanation *explanation)
 {
-    struct file_identity identity = {0};
+    struct file_identity identity = {};
     struct statx status;
     struct stat old_status;
 

@@ -6,7 +6,6 @@
 
 #include "store/base/explanation.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The device number is left out, because it may change with the next boot. */

@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,7 +17,7 @@
 #include "store/base/lock.h"
 #include "store/base/owner.h"
 
-enum { ALLOCATED_AT_ONCE = 1 << 20 };
+constexpr int ALLOCATED_AT_ONCE = 1 << 20;
 
 int file_error(int number)
 {
@@ -66,14 +65,13 @@ static struct owner owner_for(struct file_system *files, const char *path)
                                        : ((struct file_system_owned *)files)->owner;
 }
 
-static int real_resolve(struct file_system *files, const char *path, char **ret_path,
+static int real_resolve(struct file_system *, const char *path, char **ret_path,
                         struct explanation *explanation)
 {
-    char *resolved = realpath(path, NULL);
+    char *resolved = realpath(path, nullptr);
     int number = errno;
 
-    (void)files;
-    if (resolved == NULL) {
+    if (resolved == nullptr) {
         explanation_set(explanation, "%s: cannot be opened: %s", path, strerror(number));
         return file_error(number);
     }
@@ -81,12 +79,11 @@ static int real_resolve(struct file_system *files, const char *path, char **ret_
     return GOSSIP_OK;
 }
 
-static int real_examine(struct file_system *files, const char *path, enum file_kind *ret_kind,
+static int real_examine(struct file_system *, const char *path, enum file_kind *ret_kind,
                         uint64_t *ret_size, struct explanation *explanation)
 {
     struct stat status;
 
-    (void)files;
     if (stat(path, &status) < 0) {
         if (errno != ENOENT && errno != ENOTDIR)
             return file_failed(explanation, path, "look at it");
@@ -110,18 +107,16 @@ static int real_make(struct file_system *files, const char *path, struct explana
     return GOSSIP_OK;
 }
 
-static int real_remove(struct file_system *files, const char *path, struct explanation *explanation)
+static int real_remove(struct file_system *, const char *path, struct explanation *explanation)
 {
-    (void)files;
     if (unlink(path) < 0 && errno != ENOENT)
         return file_failed(explanation, path, "remove it");
     return GOSSIP_OK;
 }
 
-static int real_rename(struct file_system *files, const char *from, const char *to,
+static int real_rename(struct file_system *, const char *from, const char *to,
                        struct explanation *explanation)
 {
-    (void)files;
     if (rename(from, to) < 0)
         return file_failed(explanation, from, "rename it");
     return GOSSIP_OK;
@@ -146,33 +141,30 @@ int file_sync_directory(const char *path, int *descriptor, struct explanation *e
     return GOSSIP_OK;
 }
 
-[[nodiscard]] static int real_sync_directory(struct file_system *files, const char *path,
+[[nodiscard]] static int real_sync_directory(struct file_system *, const char *path,
                                              struct explanation *explanation)
 {
     int descriptor = -1;
     int error = file_sync_directory(path, &descriptor, explanation);
 
-    (void)files;
     if (descriptor >= 0)
         close(descriptor);
     return error;
 }
 
-static int real_identify(struct file_system *files, const char *path,
-                         struct file_identity *ret_identity, struct explanation *explanation)
+static int real_identify(struct file_system *, const char *path, struct file_identity *ret_identity,
+                         struct explanation *explanation)
 {
-    (void)files;
     return file_identity_read(path, ret_identity, explanation);
 }
 
-static int real_read(struct file_system *files, const char *path, uint8_t *buffer, size_t capacity,
+static int real_read(struct file_system *, const char *path, uint8_t *buffer, size_t capacity,
                      size_t *ret_size, struct explanation *explanation)
 {
     int descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
     size_t size = 0;
     ssize_t count = 0;
 
-    (void)files;
     if (descriptor < 0)
         return file_failed(explanation, path, "open it");
     do {
@@ -236,7 +228,7 @@ static int real_replace(struct file_system *files, const char *path, const uint8
     struct explanation ignored;
     int error;
 
-    if (temporary == NULL)
+    if (temporary == nullptr)
         return GOSSIP_ERR_NOMEM;
     error = write_file(files, temporary, O_TRUNC, bytes, size, true, explanation);
     if (error == GOSSIP_OK)
@@ -309,11 +301,10 @@ static int real_allocate(struct file_system *files, const char *path, uint64_t s
     return number == 0 ? GOSSIP_OK : file_failed(explanation, path, "hold room back in it");
 }
 
-static uint64_t real_available(struct file_system *files, const char *path)
+static uint64_t real_available(struct file_system *, const char *path)
 {
     struct statvfs volume;
 
-    (void)files;
     if (statvfs(path, &volume) < 0 || volume.f_blocks == 0)
         return UINT64_MAX;
     return (uint64_t)volume.f_bavail * volume.f_frsize;
@@ -325,16 +316,14 @@ static int real_lock(struct file_system *files, const char *path, const char *wh
     return lock_acquire(path, what, owner_for(files, path), ret_lock, explanation);
 }
 
-static void real_unlock(struct file_system *files, int lock)
+static void real_unlock(struct file_system *, int lock)
 {
-    (void)files;
     lock_release(lock);
 }
 
-static int real_pin(struct file_system *files, const char *path, int *ret_lock,
+static int real_pin(struct file_system *, const char *path, int *ret_lock,
                     struct explanation *explanation)
 {
-    (void)files;
     return lock_pin(path, ret_lock, explanation);
 }
 
@@ -380,9 +369,9 @@ char *file_absolute(const char *path)
     char here[PATH_MAX];
     char *whole;
 
-    if (*path == '/' || getcwd(here, sizeof(here)) == NULL)
+    if (*path == '/' || getcwd(here, sizeof(here)) == nullptr)
         return strdup(path);
-    return asprintf(&whole, "%s/%s", here, path) < 0 ? NULL : whole;
+    return asprintf(&whole, "%s/%s", here, path) < 0 ? nullptr : whole;
 }
 
 char *file_anchor(const struct file_system *files, const char *path)
@@ -391,8 +380,8 @@ char *file_anchor(const struct file_system *files, const char *path)
 
     if (!file_system_is_real(files))
         return strdup(path);
-    whole = realpath(path, NULL);
-    return whole != NULL ? whole : file_absolute(path);
+    whole = realpath(path, nullptr);
+    return whole != nullptr ? whole : file_absolute(path);
 }
 
 char *file_beside(const char *path, const char *ending)
@@ -400,7 +389,7 @@ char *file_beside(const char *path, const char *ending)
     size_t size = strlen(path) + strlen(ending) + 1;
     char *text = malloc(size);
 
-    if (text != NULL)
+    if (text != nullptr)
         snprintf(text, size, "%s%s", path, ending);
     return text;
 }

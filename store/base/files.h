@@ -12,7 +12,6 @@
 #include "store/base/owner.h"
 #include "store/base/file_identity.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -95,7 +94,7 @@ struct file_system_ops {
 };
 
 /* A commit writes whole pages, so small ones wear flash memory less. */
-enum { SMALL_PAGE_SIZE = 1024 };
+constexpr int SMALL_PAGE_SIZE = 1024;
 
 /* An implementation embeds this as its first member. */
 struct file_system {

@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,33 +14,31 @@
 #include "gossip/gossip.h"
 #include "store/base/files.h"
 
-enum {
-    /* Size of "%10ld\n". It is fixed, so that a pid overwrites the last one and needs no new space
-     * on a full disk. */
-    PID_TEXT_SIZE = 11,
+/* Size of "%10ld\n". It is fixed, so that a pid overwrites the last one and needs no new space
+ * on a full disk. */
+constexpr int PID_TEXT_SIZE = 11;
 
-    /* Somebody may remove the lock file between our open() and flock(), although nobody should. */
-    ATTEMPTS = 10,
+/* Somebody may remove the lock file between our open() and flock(), although nobody should. */
+constexpr int ATTEMPTS = 10;
 
-    /* The bytes that SQLite locks (https://sqlite.org/fileformat2.html#the_lock_byte_page). Every
-     * reader locks the first for a moment, and then the others while it reads. */
-    PENDING_BYTE = 0x40000000,
-    LOCK_BYTES = 512,
-};
+/* The bytes that SQLite locks (https://sqlite.org/fileformat2.html#the_lock_byte_page). Every
+ * reader locks the first for a moment, and then the others while it reads. */
+constexpr int PENDING_BYTE = 0x40000000;
+constexpr int LOCK_BYTES = 512;
 
 /* Says what to change, because the user cannot know about lock files. */
 static int failed_to_open(struct explanation *explanation, const char *path)
 {
     int number = errno;
     struct explanation advice;
-    const char *next = NULL;
+    const char *next = nullptr;
 
     if (number == EROFS)
         next = "mount its file system for writing, and try again";
     else if (number == EACCES || number == EPERM)
         next = owner_advice(path, &advice, "its directory must be one that this user may write to");
     explanation_set(explanation, "%s: cannot open the lock file: %s%s%s", path, strerror(number),
-                    next == NULL ? "" : "; ", next == NULL ? "" : next);
+                    next == nullptr ? "" : "; ", next == nullptr ? "" : next);
     return file_error(number);
 }
 
@@ -55,12 +52,12 @@ static bool find_holder(int descriptor, long written, long *ret_pid)
     char line[256];
     bool is_found = false;
 
-    if (locks == NULL)
+    if (locks == nullptr)
         return false;
     /* A line is, see proc(5): "1: FLOCK ADVISORY WRITE 4711 fe:00:1234 0 EOF". With some file
      * systems its device differs from that of stat(). */
     while (!is_found && fstat(descriptor, &status) == 0 &&
-           fgets(line, sizeof(line), locks) != NULL) {
+           fgets(line, sizeof(line), locks) != nullptr) {
         unsigned long long inode;
         unsigned major_number;
         unsigned minor_number;
@@ -81,7 +78,7 @@ static long read_pid(int descriptor)
 {
     char text[PID_TEXT_SIZE + 1] = "";
 
-    return pread(descriptor, text, PID_TEXT_SIZE, 0) > 0 ? strtol(text, NULL, 10) : 0;
+    return pread(descriptor, text, PID_TEXT_SIZE, 0) > 0 ? strtol(text, nullptr, 10) : 0;
 }
 
 bool lock_find_holder(const char *path, long *ret_pid)
@@ -187,7 +184,7 @@ static int exchange_pending(int descriptor)
     for (int attempt = 0; (result = fcntl(descriptor, F_OFD_SETLK, &pending)) < 0 &&
                           errno == EAGAIN && attempt < ATTEMPTS;
          attempt++)
-        poll(NULL, 0, 10);
+        poll(nullptr, 0, 10);
     return result;
 }
 

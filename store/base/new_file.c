@@ -9,7 +9,7 @@
 
 #include "store/base/files.h"
 
-enum { NO_REPLACE = 1 }; /* RENAME_NOREPLACE. musl has neither this name nor renameat2(). */
+constexpr int NO_REPLACE = 1; /* RENAME_NOREPLACE. musl has neither this name nor renameat2(). */
 
 int new_file_create(int at, struct owner owner, const char *name)
 {
@@ -80,7 +80,7 @@ static const char *write_file(int at, struct owner owner, const char *name, cons
         (replaces ? renameat(at, temporary, at, name) == 0
                   : new_file_rename(at, temporary, name)) &&
         file_sync_names(at))
-        return NULL;
+        return nullptr;
     error = errno;
     unlinkat(at, temporary, 0);
     errno = error;
@@ -102,5 +102,5 @@ int new_file_write(int at, const char *path, struct owner owner, const char *nam
 
 bool new_file_replace(int at, struct owner owner, const char *name, const void *data, size_t size)
 {
-    return write_file(at, owner, name, data, size, true) == NULL;
+    return write_file(at, owner, name, data, size, true) == nullptr;
 }

@@ -11,10 +11,8 @@
 #include "store/base/dirname.h"
 #include "store/base/node_files.h"
 
-enum {
-    /* Somebody may make or remove the file between our two calls of open(). */
-    ATTEMPTS = 10,
-};
+/* Somebody may make or remove the file between our two calls of open(). */
+constexpr int ATTEMPTS = 10;
 
 struct owner owner_of(const char *path)
 {
@@ -45,9 +43,9 @@ static size_t store_length(const char *path)
 struct owner owner_beside(const char *path)
 {
     struct owner owner = {.is_known = false};
-    char *store = geteuid() == 0 ? strndup(path, store_length(path)) : NULL;
+    char *store = geteuid() == 0 ? strndup(path, store_length(path)) : nullptr;
 
-    if (store != NULL)
+    if (store != nullptr)
         owner = owner_of(store);
     free(store);
     return owner;
@@ -100,7 +98,7 @@ void owner_give_socket(int directory, const char *name, struct owner owner)
 static bool find_refused(char *path, struct stat *ret_status)
 {
     while (stat(path, ret_status) < 0) {
-        if (strchr(path, '/') == NULL || strcmp(path, "/") == 0)
+        if (strchr(path, '/') == nullptr || strcmp(path, "/") == 0)
             return false;
         /* dirname() cuts path off in place. If it returns another string, that is "/" or ".", and
          * nothing is above. */
@@ -118,8 +116,8 @@ static bool is_at_home(const char *path)
     char *store = strndup(path, store_length(path));
     struct stat status;
     bool is_ours =
-        (copy != NULL && stat(dirname(copy), &status) == 0 && status.st_uid == geteuid()) ||
-        (store != NULL && stat(store, &status) == 0 && status.st_uid == geteuid());
+        (copy != nullptr && stat(dirname(copy), &status) == 0 && status.st_uid == geteuid()) ||
+        (store != nullptr && stat(store, &status) == 0 && status.st_uid == geteuid());
 
     free(copy);
     free(store);
@@ -153,7 +151,8 @@ const char *owner_advice(const char *path, struct explanation *buffer, const cha
     char mend[512];
     struct stat status;
 
-    if (refused == NULL || user == 0 || !find_refused(refused, &status) || status.st_uid == user) {
+    if (refused == nullptr || user == 0 || !find_refused(refused, &status) ||
+        status.st_uid == user) {
         free(refused);
         return otherwise;
     }

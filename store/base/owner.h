@@ -8,7 +8,6 @@
 
 #include "store/base/explanation.h"
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 struct owner {

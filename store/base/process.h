@@ -4,7 +4,6 @@
 #ifndef GOSSIP_STORE_PROCESS_H
 #define GOSSIP_STORE_PROCESS_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 struct process_mark {

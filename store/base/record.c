@@ -21,18 +21,18 @@ static bool too_great(uint64_t number)
 
 static int check_meta(const struct gossip_meta_record *meta, struct explanation *explanation)
 {
-    const char *why = NULL;
+    const char *why = nullptr;
 
-    if (meta->name == NULL || meta->name[0] == '\0')
+    if (meta->name == nullptr || meta->name[0] == '\0')
         why = "it has no name";
-    else if (meta->bytes == NULL && too_great(meta->number))
+    else if (meta->bytes == nullptr && too_great(meta->number))
         why = "its number is past 2^63 - 1";
-    else if (meta->bytes != NULL && meta->size > RECORD_BYTES_MAX)
+    else if (meta->bytes != nullptr && meta->size > RECORD_BYTES_MAX)
         why = "its bytes are too many";
-    if (why == NULL)
+    if (why == nullptr)
         return GOSSIP_OK;
     explanation_set(explanation, "meta %s cannot be stored: %s",
-                    meta->name == NULL ? "" : meta->name, why);
+                    meta->name == nullptr ? "" : meta->name, why);
     return GOSSIP_ERR_INVALID;
 }
 
@@ -59,17 +59,17 @@ static int check_event(const struct gossip_event_record *event, struct explanati
                       "its delivery number is not of 1 to 2^63 - 1");
     if (event->seq == 0 || too_great(event->seq))
         return refuse(explanation, "event", event->delivery, "its seq is not of 1 to 2^63 - 1");
-    if (event->body == NULL && event->body_size > 0)
+    if (event->body == nullptr && event->body_size > 0)
         return refuse(explanation, "event", event->delivery, "it has no body");
     if (event->body_size > RECORD_BYTES_MAX ||
-        (event->context != NULL && event->context_size > RECORD_BYTES_MAX))
+        (event->context != nullptr && event->context_size > RECORD_BYTES_MAX))
         return refuse(explanation, "event", event->delivery, "its bytes are too many");
     return GOSSIP_OK;
 }
 
 static int check_signed(const struct gossip_signed_record *record, struct explanation *explanation)
 {
-    if (record->bytes == NULL && record->size > 0)
+    if (record->bytes == nullptr && record->size > 0)
         return refuse(explanation, "signed record of type", record->type, "it has no bytes");
     if (record->size > RECORD_BYTES_MAX)
         return refuse(explanation, "signed record of type", record->type, "its bytes are too many");
@@ -125,8 +125,8 @@ int record_compare(const struct gossip_record *a, const struct gossip_record *b)
 /* NULL equals only NULL: a missing context differs from an empty one. */
 static bool same_bytes(const uint8_t *a, size_t a_size, const uint8_t *b, size_t b_size)
 {
-    if (a == NULL || b == NULL)
-        return a == NULL && b == NULL;
+    if (a == nullptr || b == nullptr)
+        return a == nullptr && b == nullptr;
     return a_size == b_size && memcmp(a, b, a_size) == 0;
 }
 
@@ -139,7 +139,7 @@ static bool same_body(const struct gossip_event_record *a, const struct gossip_e
 int record_resave(const struct gossip_event_record *stored, const struct gossip_event_record *event,
                   bool *ret_adds_seal, struct explanation *explanation)
 {
-    const char *differs = NULL;
+    const char *differs = nullptr;
 
     if (stored->delivery != event->delivery)
         differs = "another delivery number";
@@ -152,17 +152,17 @@ int record_resave(const struct gossip_event_record *stored, const struct gossip_
     else if (!same_bytes(stored->context, stored->context_size, event->context,
                          event->context_size))
         differs = "another context";
-    else if (stored->seal != NULL && event->seal != NULL &&
+    else if (stored->seal != nullptr && event->seal != nullptr &&
              memcmp(stored->seal, event->seal, GOSSIP_SIGNATURE_SIZE) != 0)
         differs = "another seal";
-    if (differs != NULL) {
+    if (differs != nullptr) {
         explanation_set(explanation,
                         "event %" PRIu64 " (author %" PRIu32 ", seq %" PRIu64
                         ") is stored already, with %s",
                         event->delivery, event->author, event->seq, differs);
         return GOSSIP_ERR_EXISTS;
     }
-    *ret_adds_seal = stored->seal == NULL && event->seal != NULL;
+    *ret_adds_seal = stored->seal == nullptr && event->seal != nullptr;
     return GOSSIP_OK;
 }
 
@@ -199,7 +199,7 @@ static bool read_port(const char *text, uint16_t *ret_port)
 
     if (size == 0 || size > 5 || strspn(text, "0123456789") != size)
         return false;
-    port = strtoul(text, NULL, 10);
+    port = strtoul(text, nullptr, 10);
     if (port > UINT16_MAX)
         return false;
     *ret_port = (uint16_t)port;
@@ -208,13 +208,13 @@ static bool read_port(const char *text, uint16_t *ret_port)
 
 bool record_address_from_text(const char *text, struct gossip_address *ret_address)
 {
-    struct gossip_address address = {{0}, 0};
+    struct gossip_address address = {{}, 0};
     bool bracketed = text[0] == '[';
     const char *start = bracketed ? text + 1 : text;
     const char *end = bracketed ? strchr(start, ']') : strchr(start, ':');
     char host[INET6_ADDRSTRLEN];
 
-    if (end == NULL || (size_t)(end - start) >= sizeof(host))
+    if (end == nullptr || (size_t)(end - start) >= sizeof(host))
         return false;
     memcpy(host, start, (size_t)(end - start));
     host[end - start] = '\0';

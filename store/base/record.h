@@ -9,7 +9,7 @@
 
 /* Most bytes that a store takes as a value, body or context. Far above the limits of the protocol,
  * and far below those of SQLite. */
-enum { RECORD_BYTES_MAX = 67108864 };
+constexpr int RECORD_BYTES_MAX = 67108864;
 
 /* INVALID for a record that no store can keep: a number past 2^63 - 1, a 0 where counting starts at
  * 1, more bytes than RECORD_BYTES_MAX, an empty name. */
@@ -30,7 +30,7 @@ int record_out_of_order(const struct gossip_event_record *event, uint64_t last,
                         struct explanation *explanation);
 
 /* Longest text of an address, with its final NUL. */
-enum { RECORD_ADDRESS_TEXT_MAX = 64 };
+constexpr int RECORD_ADDRESS_TEXT_MAX = 64;
 
 /* "192.0.2.1:7000" or "[2001:db8::1]:7000", and back. */
 void record_address_to_text(const struct gossip_address *address,

@@ -15,14 +15,12 @@
 
 #include "gossip/base/bytes.h"
 
-enum {
-    PATH_SIZE = 80,
-    RANGE_SIZE = 16,
-    /* Deleted nodes leave their twins behind. A user's twins above this many are removed, if their
-     * nodes have been stopped for a while. */
-    TWINS_KEPT = 256,
-    STOPPED_SECONDS = 600,
-};
+constexpr int PATH_SIZE = 80;
+constexpr int RANGE_SIZE = 16;
+/* Deleted nodes leave their twins behind. A user's twins above this many are removed, if their
+ * nodes have been stopped for a while. */
+constexpr int TWINS_KEPT = 256;
+constexpr int STOPPED_SECONDS = 600;
 
 struct twin_file {
     struct twin base;
@@ -39,10 +37,10 @@ static const char *path_of(uid_t user, const uint8_t *key, const uint8_t *epoch,
 {
     int size = snprintf(ret_path, PATH_SIZE, TWIN_FOLDER "/gossip-%u-", (unsigned)user);
 
-    if (key != NULL)
+    if (key != nullptr)
         size += snprintf(ret_path + size, (size_t)(PATH_SIZE - size), "%016" PRIx64 "-",
                          get_fixed(key, 8));
-    if (epoch != NULL)
+    if (epoch != nullptr)
         snprintf(ret_path + size, (size_t)(PATH_SIZE - size), "%016" PRIx64, get_fixed(epoch, 8));
     return ret_path;
 }
@@ -76,9 +74,9 @@ static void sweep(uid_t user, const char *start, size_t kept, time_t seconds)
     DIR *folder = opendir(TWIN_FOLDER);
     size_t count = 0;
 
-    if (folder == NULL)
+    if (folder == nullptr)
         return;
-    for (struct dirent *entry; (entry = readdir(folder)) != NULL;) {
+    for (struct dirent *entry; (entry = readdir(folder)) != nullptr;) {
         struct stat status;
         int file;
 
@@ -87,7 +85,7 @@ static void sweep(uid_t user, const char *start, size_t kept, time_t seconds)
         file = open_own(dirfd(folder), entry->d_name, user, &status);
         if (file < 0)
             continue;
-        if ((seconds == 0 || status.st_mtime + seconds < time(NULL)) &&
+        if ((seconds == 0 || status.st_mtime + seconds < time(nullptr)) &&
             flock(file, LOCK_EX | LOCK_NB) == 0)
             unlinkat(dirfd(folder), entry->d_name, 0);
         close(file);
@@ -134,7 +132,8 @@ static void open_or_make(struct twin_file *twin)
     if (file >= 0) {
         owner_give(file, twin->owner);
         twin->descriptor = keep_if_own(file, twin->user, &status);
-        sweep(twin->user, path_of(twin->user, NULL, NULL, start), TWINS_KEPT, STOPPED_SECONDS);
+        sweep(twin->user, path_of(twin->user, nullptr, nullptr, start), TWINS_KEPT,
+              STOPPED_SECONDS);
     } else {
         twin->descriptor = open_own(AT_FDCWD, twin->path, twin->user, &status);
     }
@@ -175,7 +174,7 @@ static void remove_other_twins(struct twin *base, const struct gossip_author_rec
     const struct twin_file *twin = (struct twin_file *)base;
     char start[PATH_SIZE];
 
-    sweep(twin->user, path_of(twin->user, author->key, NULL, start), 0, 0);
+    sweep(twin->user, path_of(twin->user, author->key, nullptr, start), 0, 0);
 }
 
 static void close_twin(struct twin *base)
@@ -192,8 +191,8 @@ struct twin *twin_file_create(struct owner owner)
     static const struct twin_ops ops = {read_twin, write_twin, remove_other_twins, close_twin};
     struct twin_file *twin = malloc(sizeof(*twin));
 
-    if (twin == NULL)
-        return NULL;
+    if (twin == nullptr)
+        return nullptr;
     *twin = (struct twin_file){.base.ops = &ops,
                                .owner = owner,
                                .user = owner.is_known ? owner.user : geteuid(),
@@ -205,5 +204,5 @@ void twin_file_remove(const uint8_t key[GOSSIP_KEY_SIZE])
 {
     char start[PATH_SIZE];
 
-    sweep(geteuid(), path_of(geteuid(), key, NULL, start), 0, 0);
+    sweep(geteuid(), path_of(geteuid(), key, nullptr, start), 0, 0);
 }

@@ -1,7 +1,6 @@
 #include "store/memory/memory.h"
 
 #include <assert.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,11 +11,9 @@
 #include "store/base/record.h"
 #include "store/memory/memory_table.h"
 
-enum {
-    KINDS = GOSSIP_RECORD_PEER + 1,
-    PIECES = 4,        /* Most pieces of memory that a record points to. */
-    TABLES_CHANGED = 3 /* Most tables that one event changes. */
-};
+constexpr int KINDS = GOSSIP_RECORD_PEER + 1;
+constexpr int PIECES = 4;         /* Most pieces of memory that a record points to. */
+constexpr int TABLES_CHANGED = 3; /* Most tables that one event changes. */
 
 typedef int compare_records(const struct gossip_record *a, const struct gossip_record *b);
 
@@ -74,7 +71,7 @@ static bool may_allocate(struct memory_store *store)
 
 static void *allocate(struct memory_store *store, size_t size)
 {
-    return may_allocate(store) ? malloc(size) : NULL;
+    return may_allocate(store) ? malloc(size) : nullptr;
 }
 
 /* Returns items, perhaps moved, with room for one more item of size bytes. NULL: no memory. */
@@ -86,8 +83,8 @@ static void *grow(struct memory_store *store, void *items, size_t size, size_t c
 
     if (count < *capacity)
         return items;
-    grown = may_allocate(store) ? reallocarray(items, wanted, size) : NULL;
-    if (grown != NULL)
+    grown = may_allocate(store) ? reallocarray(items, wanted, size) : nullptr;
+    if (grown != nullptr)
         *capacity = wanted;
     return grown;
 }
@@ -100,33 +97,34 @@ static struct gossip_record *copy_record(struct memory_store *store,
         const void *data;
         size_t size;
         const void *copy;
-    } pieces[PIECES] = {{NULL, 0, NULL}};
+    } pieces[PIECES] = {{nullptr, 0, nullptr}};
     struct gossip_record *copy;
     size_t size = sizeof(*copy);
     uint8_t *free_room;
 
     if (record->kind == GOSSIP_RECORD_META) {
-        pieces[0] = (struct piece){record->as.meta.name, strlen(record->as.meta.name) + 1, NULL};
-        pieces[1] = (struct piece){record->as.meta.bytes, record->as.meta.size, NULL};
+        pieces[0] = (struct piece){record->as.meta.name, strlen(record->as.meta.name) + 1, nullptr};
+        pieces[1] = (struct piece){record->as.meta.bytes, record->as.meta.size, nullptr};
     } else if (record->kind == GOSSIP_RECORD_EVENT) {
-        pieces[0] = (struct piece){record->as.event.body, record->as.event.body_size, NULL};
-        pieces[1] = (struct piece){record->as.event.seal, GOSSIP_SIGNATURE_SIZE, NULL};
-        pieces[2] = (struct piece){record->as.event.context, record->as.event.context_size, NULL};
-        pieces[3] = (struct piece){record->as.event.once, GOSSIP_ONCE_HASH_SIZE, NULL};
+        pieces[0] = (struct piece){record->as.event.body, record->as.event.body_size, nullptr};
+        pieces[1] = (struct piece){record->as.event.seal, GOSSIP_SIGNATURE_SIZE, nullptr};
+        pieces[2] =
+            (struct piece){record->as.event.context, record->as.event.context_size, nullptr};
+        pieces[3] = (struct piece){record->as.event.once, GOSSIP_ONCE_HASH_SIZE, nullptr};
     } else if (record->kind == GOSSIP_RECORD_SIGNED) {
         pieces[0] =
-            (struct piece){record->as.signed_record.bytes, record->as.signed_record.size, NULL};
+            (struct piece){record->as.signed_record.bytes, record->as.signed_record.size, nullptr};
     }
     for (size_t i = 0; i < PIECES; i++)
-        if (pieces[i].data != NULL)
+        if (pieces[i].data != nullptr)
             size += pieces[i].size;
     copy = allocate(store, size);
-    if (copy == NULL)
-        return NULL;
+    if (copy == nullptr)
+        return nullptr;
     *copy = *record;
     free_room = (uint8_t *)(copy + 1);
     for (size_t i = 0; i < PIECES; i++) {
-        if (pieces[i].data == NULL)
+        if (pieces[i].data == nullptr)
             continue;
         if (pieces[i].size > 0)
             memcpy(free_room, pieces[i].data, pieces[i].size);
@@ -136,7 +134,7 @@ static struct gossip_record *copy_record(struct memory_store *store,
     if (record->kind == GOSSIP_RECORD_META) {
         copy->as.meta.name = pieces[0].copy;
         copy->as.meta.bytes = pieces[1].copy;
-        if (copy->as.meta.bytes == NULL)
+        if (copy->as.meta.bytes == nullptr)
             copy->as.meta.size = 0;
         else
             copy->as.meta.number = 0;
@@ -145,7 +143,7 @@ static struct gossip_record *copy_record(struct memory_store *store,
         copy->as.event.seal = pieces[1].copy;
         copy->as.event.context = pieces[2].copy;
         copy->as.event.once = pieces[3].copy;
-        if (copy->as.event.context == NULL)
+        if (copy->as.event.context == nullptr)
             copy->as.event.context_size = 0;
     } else if (record->kind == GOSSIP_RECORD_SIGNED) {
         copy->as.signed_record.bytes = pieces[0].copy;
@@ -193,14 +191,14 @@ static bool table_put(struct memory_store *store, struct table *table, struct go
     struct change *change = &changes->items[changes->count];
 
     change->table = table;
-    change->replaced = NULL;
+    change->replaced = nullptr;
     if (table_find(table, record, &change->index)) {
         change->replaced = table->items[change->index];
     } else {
         struct gossip_record **items = grow(store, table->items, sizeof(struct gossip_record *),
                                             table->count, &table->capacity);
 
-        if (items == NULL)
+        if (items == nullptr)
             return false;
         table->items = items;
         memmove(table->items + change->index + 1, table->items + change->index,
@@ -220,7 +218,7 @@ static void undo(struct changes *changes)
 
         if (table->owns)
             free(table->items[change->index]);
-        if (change->replaced != NULL) {
+        if (change->replaced != nullptr) {
             table->items[change->index] = change->replaced;
             continue;
         }
@@ -233,7 +231,7 @@ static void undo(struct changes *changes)
 /* A signed record without bytes means that the record with its id is removed. */
 static bool is_forgotten(const struct gossip_record *record)
 {
-    return record->kind == GOSSIP_RECORD_SIGNED && record->as.signed_record.bytes == NULL;
+    return record->kind == GOSSIP_RECORD_SIGNED && record->as.signed_record.bytes == nullptr;
 }
 
 static void forget(struct table *table)
@@ -281,7 +279,7 @@ static struct table *events_of(const struct memory_store *store, uint32_t author
 
     if (index < store->events_count && store->events[index]->author == author)
         return &store->events[index]->by_seq;
-    return NULL;
+    return nullptr;
 }
 
 /* Adds author to store->events. If the save then fails, author stays there without events, which no
@@ -293,13 +291,13 @@ static struct table *make_events_of(struct memory_store *store, uint32_t author)
     struct author_events **all = grow(store, store->events, sizeof(struct author_events *),
                                       store->events_count, &store->events_capacity);
 
-    if (all == NULL)
-        return NULL;
+    if (all == nullptr)
+        return nullptr;
     store->events = all;
     events = allocate(store, sizeof(*events));
-    if (events == NULL)
-        return NULL;
-    *events = (struct author_events){author, {compare_seqs, NULL, 0, 0, false}};
+    if (events == nullptr)
+        return nullptr;
+    *events = (struct author_events){author, {compare_seqs, nullptr, 0, 0, false}};
     memmove(store->events + index + 1, store->events + index,
             (store->events_count - index) * sizeof(struct author_events *));
     store->events[index] = events;
@@ -317,9 +315,9 @@ static const struct gossip_record *find_event(const struct memory_store *store,
 
     if (table_find(all, record, &index))
         return all->items[index];
-    if (of_author != NULL && table_find(of_author, record, &index))
+    if (of_author != nullptr && table_find(of_author, record, &index))
         return of_author->items[index];
-    return NULL;
+    return nullptr;
 }
 
 static int put_event(struct memory_store *store, const struct gossip_record *record,
@@ -334,7 +332,7 @@ static int put_event(struct memory_store *store, const struct gossip_record *rec
     struct gossip_record *copy;
     int error;
 
-    if (stored != NULL) {
+    if (stored != nullptr) {
         error =
             record_resave(&stored->as.event, &record->as.event, &adds_seal, &store->explanation);
         if (error < 0 || !adds_seal)
@@ -343,19 +341,19 @@ static int put_event(struct memory_store *store, const struct gossip_record *rec
     } else if (record->as.event.delivery <= last) {
         return record_out_of_order(&record->as.event, last, &store->explanation);
     }
-    if (of_author == NULL)
+    if (of_author == nullptr)
         of_author = make_events_of(store, record->as.event.author);
-    if (of_author == NULL)
+    if (of_author == nullptr)
         return GOSSIP_ERR_NOMEM;
     copy = copy_record(store, &kept);
-    if (copy == NULL)
+    if (copy == nullptr)
         return GOSSIP_ERR_NOMEM;
     if (!table_put(store, all, copy, changes)) {
         free(copy);
         return GOSSIP_ERR_NOMEM;
     }
     if (!table_put(store, of_author, copy, changes) ||
-        (copy->as.event.once != NULL && !table_put(store, &store->onces, copy, changes)))
+        (copy->as.event.once != nullptr && !table_put(store, &store->onces, copy, changes)))
         return GOSSIP_ERR_NOMEM;
     return GOSSIP_OK;
 }
@@ -371,7 +369,7 @@ static int put(struct memory_store *store, const struct gossip_record *record,
     if (record->kind == GOSSIP_RECORD_EVENT)
         return put_event(store, record, changes);
     copy = copy_record(store, record);
-    if (copy == NULL)
+    if (copy == nullptr)
         return GOSSIP_ERR_NOMEM;
     if (!table_put(store, &store->tables[record->kind], copy, changes)) {
         free(copy);
@@ -410,9 +408,9 @@ void memory_store_remove(struct gossip_store *base, const struct gossip_removal 
         struct table *table = events_of(store, removals[i].author);
         size_t marked = 0;
 
-        while (table != NULL && marked < table->count &&
+        while (table != nullptr && marked < table->count &&
                table->items[marked]->as.event.seq <= removals[i].last) {
-            onces += table->items[marked]->as.event.once != NULL;
+            onces += table->items[marked]->as.event.once != nullptr;
             table->items[marked++]->as.event.seq = 0;
         }
         drop_marked(table, marked);
@@ -444,18 +442,18 @@ int memory_store_check_process(struct gossip_store *base)
 [[nodiscard]] static int save_all(struct memory_store *store, const struct gossip_record *records,
                                   size_t count, memory_store_commit *commit, void *context)
 {
-    struct changes changes = {NULL, 0};
+    struct changes changes = {nullptr, 0};
     int error = memory_store_check_process(&store->builtin.base);
 
     if (error < 0 || count == 0)
         return error;
     if (may_allocate(store))
         changes.items = calloc(count, TABLES_CHANGED * sizeof(struct change));
-    if (changes.items == NULL)
+    if (changes.items == nullptr)
         error = GOSSIP_ERR_NOMEM;
     for (size_t i = 0; i < count && error == GOSSIP_OK; i++)
         error = put(store, &records[i], &changes);
-    if (error == GOSSIP_OK && commit != NULL)
+    if (error == GOSSIP_OK && commit != nullptr)
         error = commit(context);
     if (error == GOSSIP_OK)
         keep(store, &changes);
@@ -470,7 +468,7 @@ int memory_store_check_process(struct gossip_store *base)
 [[nodiscard]] static int memory_save(struct gossip_store *base, const struct gossip_record *records,
                                      size_t count)
 {
-    return save_all((struct memory_store *)base, records, count, NULL, NULL);
+    return save_all((struct memory_store *)base, records, count, nullptr, nullptr);
 }
 
 static int show(struct memory_store *store, const struct table *table, size_t index,
@@ -511,7 +509,7 @@ static int memory_read(struct gossip_store *base, uint32_t author, uint64_t firs
     int result = 0;
 
     assert(!store->busy);
-    if (table == NULL)
+    if (table == nullptr)
         return 0;
     table_find(table, &key, &index);
     while (result == 0 && index < table->count && table->items[index]->as.event.seq <= last)
@@ -562,7 +560,7 @@ static int memory_has(struct gossip_store *base, uint32_t author, uint64_t seq)
     size_t index;
 
     assert(!store->busy);
-    return table != NULL && table_find(table, &key, &index);
+    return table != nullptr && table_find(table, &key, &index);
 }
 
 static const char *memory_explain(struct gossip_store *base)
@@ -624,10 +622,10 @@ int gossip_memory_open(struct gossip_store **ret_store)
 {
     struct memory_store *store = calloc(1, sizeof(*store));
 
-    if (store == NULL)
+    if (store == nullptr)
         return GOSSIP_ERR_NOMEM;
     store->builtin = (struct builtin_store){
-        {&memory_ops}, &store->entries.base, memory_explain, check_process, NULL};
+        {&memory_ops}, &store->entries.base, memory_explain, check_process, nullptr};
     memory_table_start(&store->entries, &store->builtin.base, &store->explanation);
     store->allocations_left = SIZE_MAX;
     store->onces.compare = compare_onces;

@@ -39,7 +39,7 @@ static size_t place_of(const struct memory_table *table, const struct gossip_ent
 
 static void free_all(struct memory_entry *first)
 {
-    while (first != NULL) {
+    while (first != nullptr) {
         struct memory_entry *next = first->next;
 
         free(first);
@@ -50,17 +50,17 @@ static void free_all(struct memory_entry *first)
 /* Returns a list of copies; NULL without memory. */
 static struct memory_entry *copy_all(const struct gossip_entry *entries, size_t count)
 {
-    struct memory_entry *first = NULL;
+    struct memory_entry *first = nullptr;
 
     for (; count > 0; count--) {
         const struct gossip_entry *entry = &entries[count - 1];
         struct memory_entry *copy = malloc(sizeof(*copy) + entry->key_size + entry->value_size);
 
-        if (copy == NULL)
+        if (copy == nullptr)
             break;
         copy->entry = *entry;
         copy->entry.key = memcpy(copy->bytes, entry->key, entry->key_size);
-        if (entry->value != NULL)
+        if (entry->value != nullptr)
             copy->entry.value =
                 memcpy(copy->bytes + entry->key_size, entry->value, entry->value_size);
         copy->next = first;
@@ -69,7 +69,7 @@ static struct memory_entry *copy_all(const struct gossip_entry *entries, size_t 
     if (count == 0)
         return first;
     free_all(first);
-    return NULL;
+    return nullptr;
 }
 
 /* Takes copy into the table, which has room for it. */
@@ -78,7 +78,7 @@ static void put(struct memory_table *table, struct memory_entry *copy)
     size_t place = place_of(table, &copy->entry);
     struct memory_entry **slot = &table->entries[place];
     size_t removed = place < table->count && compare(&(*slot)->entry, &copy->entry) == 0;
-    size_t added = copy->entry.value != NULL;
+    size_t added = copy->entry.value != nullptr;
 
     if (removed)
         free(*slot);
@@ -94,7 +94,7 @@ static void put(struct memory_table *table, struct memory_entry *copy)
 {
     size_t count = commit->entry_count;
     struct memory_table *table = (struct memory_table *)base;
-    struct memory_entry *copy = NULL;
+    struct memory_entry *copy = nullptr;
     struct memory_entry **wider;
     int error = memory_store_check_process(table->store);
 
@@ -102,11 +102,11 @@ static void put(struct memory_table *table, struct memory_entry *copy)
         return error;
     wider =
         array_reserve(table->entries, &table->capacity, table->count + count + 1, sizeof(void *));
-    if (wider != NULL) {
+    if (wider != nullptr) {
         table->entries = wider;
         copy = copy_all(commit->entries, count);
     }
-    if (copy == NULL && count > 0) {
+    if (copy == nullptr && count > 0) {
         explanation_set(table->explanation, "out of memory: nothing was stored");
         return GOSSIP_ERR_NOMEM;
     }
@@ -117,7 +117,7 @@ static void put(struct memory_table *table, struct memory_entry *copy)
         return error;
     }
     memory_store_remove(table->store, commit->removals, commit->removal_count);
-    while (copy != NULL) {
+    while (copy != nullptr) {
         struct memory_entry *next = copy->next;
 
         put(table, copy);
@@ -136,7 +136,7 @@ static int table_scan(struct gossip_table *base, uint32_t space, const uint8_t *
                       size_t from_size, gossip_entry_visit *visit, void *context)
 {
     const struct memory_table *table = (struct memory_table *)base;
-    size_t place = place_of(table, &(struct gossip_entry){space, from, from_size, NULL, 0});
+    size_t place = place_of(table, &(struct gossip_entry){space, from, from_size, nullptr, 0});
     int result = 0;
 
     while (result == 0 && place < table->count && table->entries[place]->entry.space == space)

@@ -185,7 +185,7 @@ static int read_file(struct file_store *store, const char *path, char **ret_text
         return GOSSIP_ERR_FOREIGN;
     }
     text = malloc((size_t)size + 1);
-    if (text == NULL)
+    if (text == nullptr)
         return GOSSIP_ERR_NOMEM;
     error = ops->read(store->files, path, (uint8_t *)text, (size_t)size + 1, &read,
                       &store->explanation);
@@ -213,16 +213,14 @@ static int read_state(struct file_store *store, struct file_state *ret_state)
     return error;
 }
 
-static int stop(void *context, const struct gossip_record *record)
+static int stop(void *, const struct gossip_record *)
 {
-    (void)context;
-    (void)record;
     return 1;
 }
 
 static bool is_empty(const struct file_store *store)
 {
-    return store->records->ops->load(store->records, stop, NULL) == 0;
+    return store->records->ops->load(store->records, stop, nullptr) == 0;
 }
 
 /* Finishes an interrupted save: writes the clock that belongs to the state. */
@@ -303,7 +301,7 @@ static int missing_clock(struct file_store *store, bool has_state)
 static int open_files(struct file_store *store)
 {
     struct file_state state;
-    char *clock = NULL;
+    char *clock = nullptr;
     size_t size = 0;
     bool has_clock;
     bool has_state;
@@ -371,7 +369,7 @@ static void destroy(struct file_store *store)
         store->files->ops->unlock(store->files, store->lock);
     if (store->directory >= 0)
         close(store->directory);
-    if (store->records != NULL)
+    if (store->records != nullptr)
         store->records->ops->close(store->records);
     free(store->clock_path);
     free(store->clock_new);
@@ -405,7 +403,7 @@ static int name_files(struct file_store *store, const char *path)
 
     if (error == GOSSIP_ERR_NOT_FOUND) {
         store->clock_path = file_anchor(store->files, path);
-        error = store->clock_path == NULL ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
+        error = store->clock_path == nullptr ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
     }
     if (error < 0)
         return error;
@@ -413,8 +411,8 @@ static int name_files(struct file_store *store, const char *path)
     store->state_path = file_beside(store->clock_path, ".state");
     store->state_new = file_beside(store->clock_path, ".state.new");
     store->lock_path = file_beside(store->clock_path, ".lock");
-    return store->clock_new == NULL || store->state_path == NULL || store->state_new == NULL ||
-                   store->lock_path == NULL
+    return store->clock_new == nullptr || store->state_path == nullptr ||
+                   store->state_new == nullptr || store->lock_path == nullptr
                ? GOSSIP_ERR_NOMEM
                : GOSSIP_OK;
 }
@@ -425,7 +423,7 @@ static int make_store(struct file_system *files, const char *path, struct file_s
     int error;
 
     *ret_store = store;
-    if (store == NULL)
+    if (store == nullptr)
         return GOSSIP_ERR_NOMEM;
     store->base.ops = &file_ops;
     store->files = files;
@@ -460,10 +458,10 @@ static int look_for_files(struct file_store *store)
 
 static void tell(const struct file_store *store, int error, char *ret_explanation, size_t size)
 {
-    if (ret_explanation != NULL && size > 0)
+    if (ret_explanation != nullptr && size > 0)
         snprintf(ret_explanation, size, "%s",
-                 store == NULL || error == GOSSIP_ERR_NOMEM ? "out of memory"
-                                                            : store->explanation.text);
+                 store == nullptr || error == GOSSIP_ERR_NOMEM ? "out of memory"
+                                                               : store->explanation.text);
 }
 
 int file_store_open(struct file_system *files, const char *path, enum gossip_file_mode mode,
@@ -483,7 +481,7 @@ int file_store_open(struct file_system *files, const char *path, enum gossip_fil
         return GOSSIP_OK;
     }
     tell(store, error, ret_explanation, size);
-    if (store != NULL)
+    if (store != nullptr)
         destroy(store);
     return error;
 }
@@ -499,7 +497,7 @@ int gossip_file_open(const char *path, enum gossip_file_mode mode, char *ret_exp
 int file_store_is_at(struct file_system *files, const char *path, bool *ret_is,
                      struct explanation *explanation)
 {
-    char *resolved = NULL;
+    char *resolved = nullptr;
     char *state;
     enum file_kind kind;
     uint64_t size;
@@ -509,7 +507,7 @@ int file_store_is_at(struct file_system *files, const char *path, bool *ret_is,
         return error;
     state = file_beside(error == GOSSIP_OK ? resolved : path, ".state");
     free(resolved);
-    if (state == NULL)
+    if (state == nullptr)
         return GOSSIP_ERR_NOMEM;
     error = files->ops->examine(files, state, &kind, &size, explanation);
     free(state);
@@ -567,7 +565,7 @@ int file_store_remove(struct file_system *files, const char *path, char *ret_exp
         error = remove_files(store);
     if (error < 0)
         tell(store, error, ret_explanation, size);
-    if (store != NULL)
+    if (store != nullptr)
         destroy(store);
     return error;
 }

@@ -30,7 +30,7 @@ static int add_author(struct members *members, const struct gossip_author_record
         struct named_author *wider =
             array_reserve(members->authors, &members->capacity, members->count + 1, sizeof(*wider));
 
-        if (wider == NULL)
+        if (wider == nullptr)
             return GOSSIP_ERR_NOMEM;
         members->authors = wider;
     }
@@ -44,7 +44,7 @@ static void add_name(struct members *members, const struct gossip_signed_record 
 {
     struct certificate certificate;
 
-    if (record->type != GOSSIP_SIGNED_CERTIFICATE || record->bytes == NULL ||
+    if (record->type != GOSSIP_SIGNED_CERTIFICATE || record->bytes == nullptr ||
         !certificate_read(gossip_crypto_sodium(), record->bytes, record->size, &certificate))
         return;
     for (size_t i = 0; i < members->count; i++) {
@@ -114,13 +114,13 @@ static int find_shared(const struct members *members)
 {
     struct named_author **sorted = calloc(members->count + 1, sizeof(struct named_author *));
 
-    if (sorted == NULL)
+    if (sorted == nullptr)
         return GOSSIP_ERR_NOMEM;
     for (size_t i = 0; i < members->count; i++)
         sorted[i] = &members->authors[i];
     qsort(sorted, members->count, sizeof(struct named_author *), by_name);
     for (size_t start = 0, end; start < members->count; start = end) {
-        struct name_sharers sharers = {0};
+        struct name_sharers sharers = {};
 
         for (end = start;
              end < members->count && strcmp(sorted[start]->name, sorted[end]->name) == 0; end++) {
@@ -157,7 +157,7 @@ static uint64_t counter_of(const struct gossip_author_record *author)
 
 static int write_members(struct members *members, char **ret_text)
 {
-    struct gossip_vclock clock = {0};
+    struct gossip_vclock clock = {};
     size_t size;
     char *text;
     char *line;
@@ -179,7 +179,7 @@ static int write_members(struct members *members, char **ret_text)
         return error;
     size = strlen(text);
     line = realloc(text, size + 2);
-    if (line == NULL) {
+    if (line == nullptr) {
         free(text);
         return GOSSIP_ERR_NOMEM;
     }
@@ -191,7 +191,7 @@ static int write_members(struct members *members, char **ret_text)
 int file_clock_write(struct gossip_store *store, char **ret_text, struct explanation *explanation)
 {
     struct members *members = calloc(1, sizeof(*members));
-    int error = members == NULL ? GOSSIP_ERR_NOMEM : store->ops->load(store, collect, members);
+    int error = members == nullptr ? GOSSIP_ERR_NOMEM : store->ops->load(store, collect, members);
 
     if (error == GOSSIP_OK)
         error = store->ops->load(store, collect_places, members);
@@ -201,27 +201,25 @@ int file_clock_write(struct gossip_store *store, char **ret_text, struct explana
         error = write_members(members, ret_text);
     if (error == GOSSIP_ERR_INVALID)
         explanation_set(explanation, "two authors have the same id");
-    if (members != NULL)
+    if (members != nullptr)
         free(members->authors);
     free(members);
     return error;
 }
 
-static int any_name(void *context, const char *name, size_t size, uint32_t *ret_author)
+static int any_name(void *context, const char *, size_t, uint32_t *ret_author)
 {
     uint32_t *count = context;
 
-    (void)name;
-    (void)size;
     *ret_author = (*count)++;
     return GOSSIP_OK;
 }
 
 bool file_clock_is(const char *text, size_t size)
 {
-    struct gossip_vclock clock = {0};
+    struct gossip_vclock clock = {};
     uint32_t count = 0;
-    bool is = gossip_vclock_from_json(&clock, text, size, any_name, &count, NULL) == GOSSIP_OK;
+    bool is = gossip_vclock_from_json(&clock, text, size, any_name, &count, nullptr) == GOSSIP_OK;
 
     gossip_vclock_clear(&clock);
     return is;

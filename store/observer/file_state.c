@@ -44,14 +44,14 @@ struct output {
 static char *grow(struct output *output, size_t size)
 {
     if (output->failed)
-        return NULL;
+        return nullptr;
     if (output->capacity - output->size < size) {
         size_t capacity = output->capacity * 2 + size + 4096;
         char *text = realloc(output->text, capacity);
 
-        if (text == NULL) {
+        if (text == nullptr) {
             output->failed = true;
-            return NULL;
+            return nullptr;
         }
         output->text = text;
         output->capacity = capacity;
@@ -65,7 +65,7 @@ static void put_text(struct output *output, const char *text)
     size_t size = strlen(text);
     char *place = grow(output, size);
 
-    if (place != NULL)
+    if (place != nullptr)
         memcpy(place, text, size);
 }
 
@@ -81,7 +81,7 @@ static void put_digits(struct output *output, const uint8_t *bytes, size_t size)
 {
     char *place = grow(output, 2 * size + 1);
 
-    if (place == NULL)
+    if (place == nullptr)
         return;
     hex_write(bytes, size, place);
     output->size--; /* Without the NUL. */
@@ -118,7 +118,7 @@ static void put_name(struct output *output, const char *name)
             continue;
         }
         place = grow(output, 1);
-        if (place != NULL)
+        if (place != nullptr)
             *place = *name;
     }
 }
@@ -142,8 +142,8 @@ static void put_meta(struct output *output, const struct gossip_meta_record *met
 {
     put_text(output, "meta");
     put_name(output, meta->name);
-    put_text(output, meta->bytes == NULL ? " number" : " bytes");
-    if (meta->bytes == NULL)
+    put_text(output, meta->bytes == nullptr ? " number" : " bytes");
+    if (meta->bytes == nullptr)
         put_number(output, meta->number);
     else
         put_bytes(output, meta->bytes, meta->size);
@@ -224,7 +224,7 @@ static int put_record(void *context, const struct gossip_record *record)
         put_mention(output, &record->as.mention);
         break;
     case GOSSIP_RECORD_SIGNED:
-        if (record->as.signed_record.bytes != NULL) /* NULL: this save removes it. */
+        if (record->as.signed_record.bytes != nullptr) /* NULL: this save removes it. */
             put_signed(output, &record->as.signed_record);
         break;
     case GOSSIP_RECORD_PEER:
@@ -236,7 +236,7 @@ static int put_record(void *context, const struct gossip_record *record)
     return output->failed ? GOSSIP_ERR_NOMEM : GOSSIP_OK;
 }
 
-enum { CHECK_LINE_SIZE = 6 + 2 * GOSSIP_HASH_SIZE + 1 };
+constexpr int CHECK_LINE_SIZE = 6 + 2 * GOSSIP_HASH_SIZE + 1;
 
 /* Writes the last line of a state, which holds the hash of all lines before it. */
 static void write_check(const char *text, size_t size, char ret_line[CHECK_LINE_SIZE + 1])
@@ -252,7 +252,7 @@ static void write_check(const char *text, size_t size, char ret_line[CHECK_LINE_
 int file_state_write(struct gossip_store *records, const struct file_state *state, char **ret_text,
                      size_t *ret_size)
 {
-    struct output output = {0};
+    struct output output = {};
     char check[CHECK_LINE_SIZE + 1];
 
     put_text(&output, magic);
@@ -299,7 +299,7 @@ static char *take_word(struct input *input, bool *ret_last)
         end++;
     if (end == input->size || input->text[end] == '\0') {
         input->failed = true; /* The line has no newline, or holds a NUL. */
-        return NULL;
+        return nullptr;
     }
     *ret_last = input->text[end] == '\n';
     input->text[end] = '\0';
@@ -314,7 +314,7 @@ static char *word(struct input *input)
     bool is_last;
     char *text = take_word(input, &is_last);
 
-    if (text == NULL || is_last) {
+    if (text == nullptr || is_last) {
         input->failed = true;
         return empty;
     }
@@ -327,7 +327,7 @@ static char *last_word(struct input *input)
     bool is_last;
     char *text = take_word(input, &is_last);
 
-    if (text == NULL || !is_last) {
+    if (text == nullptr || !is_last) {
         input->failed = true;
         return empty;
     }
@@ -485,7 +485,7 @@ static int read_mentions(struct input *input, struct gossip_store *records)
     while (!is_last && error == GOSSIP_OK && !input->failed) {
         const char *text = take_word(input, &is_last);
 
-        if (text == NULL)
+        if (text == nullptr)
             break;
         record.as.mention.mentioned = to_small_number(input, text);
         if (!input->failed)
@@ -622,11 +622,11 @@ int file_state_read(const char *path, const char *text, size_t size, struct goss
         return GOSSIP_ERR_DAMAGED;
     }
     input.text = malloc(size);
-    if (input.text == NULL)
+    if (input.text == nullptr)
         return GOSSIP_ERR_NOMEM;
     memcpy(input.text, text, size);
     word_of_version = take_word(&input, &is_last);
-    if (word_of_version == NULL || !is_last || strcmp(word_of_version, version) != 0) {
+    if (word_of_version == nullptr || !is_last || strcmp(word_of_version, version) != 0) {
         explanation_set(explanation, "%s: was made by another version of gossip", path);
         free(input.text);
         return GOSSIP_ERR_FOREIGN;

@@ -7,7 +7,10 @@
 
 /* SQLite stores a number of 32 bits, sign included, in four bytes. Table version 3 has the first 31
  * bits of a BLAKE2b-256 hash, never negative. Newer checksums are always negative. */
-enum { NUMBER_SIZE = 8, NUMBERS_SIZE = 4 * NUMBER_SIZE, OLD_SIZE = 4, NEW_BITS = 31 };
+constexpr int NUMBER_SIZE = 8;
+constexpr int NUMBERS_SIZE = 4 * NUMBER_SIZE;
+constexpr int OLD_SIZE = 4;
+constexpr int NEW_BITS = 31;
 
 /* The part of a row with a fixed size. It is hashed before the blobs. */
 struct start {
@@ -46,7 +49,7 @@ static int64_t old_checksum(const struct gossip_piece *pieces, size_t count)
 /* The hash of each piece is part of the key for the next piece. */
 static int64_t new_checksum(const struct gossip_piece *pieces, size_t count)
 {
-    uint8_t key[GOSSIP_SHORT_KEY_SIZE] = {0};
+    uint8_t key[GOSSIP_SHORT_KEY_SIZE] = {};
     uint64_t hash = 0;
 
     for (size_t i = 0; i < count; i++) {

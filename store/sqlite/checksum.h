@@ -7,7 +7,6 @@
 
 #include "gossip/store.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -86,7 +86,7 @@ static const struct migration own_steps[] = {
         ") STRICT, WITHOUT ROWID' WHERE name = 'mentions';\n"
         "PRAGMA writable_schema = RESET"},
 };
-enum { OWN_STEPS = sizeof(own_steps) / sizeof(own_steps[0]) };
+constexpr int OWN_STEPS = sizeof(own_steps) / sizeof(own_steps[0]);
 
 #define EARLY_5_COMMENT                                                                            \
     "'What the node computes from its events: the index of keys. Local, unsigned.'"
@@ -106,19 +106,19 @@ const char migration_from_early_5[] =
 static const struct migration *steps = own_steps;
 static size_t step_count = OWN_STEPS;
 
-_Static_assert(SCHEMA_VERSION == OWN_STEPS + 1,
-               "A new version of the tables needs the step that leads to it.");
+static_assert(SCHEMA_VERSION == OWN_STEPS + 1,
+              "A new version of the tables needs the step that leads to it.");
 
 const struct migration *migration_from(int version)
 {
     for (size_t i = 0; i < step_count; i++)
         if (steps[i].version == version)
             return &steps[i];
-    return NULL;
+    return nullptr;
 }
 
 void migration_replace(const struct migration *replacement, size_t count)
 {
-    steps = replacement == NULL ? own_steps : replacement;
-    step_count = replacement == NULL ? OWN_STEPS : count;
+    steps = replacement == nullptr ? own_steps : replacement;
+    step_count = replacement == nullptr ? OWN_STEPS : count;
 }

@@ -6,13 +6,11 @@
 
 #include <stddef.h>
 
-enum {
-    SCHEMA_APPLICATION_ID = 0x67737031, /* "gsp1", in the header of each of our files. */
-    SCHEMA_VERSION = 6,                 /* user_version: the version of the tables. */
+constexpr int SCHEMA_APPLICATION_ID = 0x67737031; /* "gsp1", in the header of each of our files. */
+constexpr int SCHEMA_VERSION = 6;                 /* user_version: the version of the tables. */
 
-    /* A commit writes whole pages, usually three. 8192 takes as much disk space for an event. */
-    SCHEMA_PAGE_SIZE = 4096,
-};
+/* A commit writes whole pages, usually three. 8192 takes as much disk space for an event. */
+constexpr int SCHEMA_PAGE_SIZE = 4096;
 
 struct schema_object {
     const char *type; /* As in sqlite_schema. */

@@ -1,6 +1,5 @@
 #include "store/sqlite/side.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -8,12 +7,10 @@
 #include "gossip/base/crypto.h"
 #include "gossip/gossip.h"
 
-enum {
-    MAGIC_SIZE = 8,
-    CHECK_SIZE = 8,
-    SIDE_SIZE = MAGIC_SIZE + GOSSIP_EPOCH_SIZE + 8 + 8 + CHECK_SIZE,
-    MARKER_SIZE = MAGIC_SIZE + GOSSIP_HASH_SIZE + 4 + 4 + CHECK_SIZE,
-};
+constexpr int MAGIC_SIZE = 8;
+constexpr int CHECK_SIZE = 8;
+constexpr int SIDE_SIZE = MAGIC_SIZE + GOSSIP_EPOCH_SIZE + 8 + 8 + CHECK_SIZE;
+constexpr int MARKER_SIZE = MAGIC_SIZE + GOSSIP_HASH_SIZE + 4 + 4 + CHECK_SIZE;
 
 static void check_of(const uint8_t *bytes, size_t size, uint8_t ret_check[CHECK_SIZE])
 {
@@ -46,13 +43,11 @@ static int read_beside(struct file_system *files, const char *path, uint8_t *byt
     return error;
 }
 
-enum {
-    FILE_NOTE_SIZE = 16,
-    /* Offsets in a note. */
-    DATABASE = CHECK_SIZE,
-    NOW = DATABASE + FILE_NOTE_SIZE,
-    BEFORE = NOW + FILE_NOTE_SIZE,
-};
+constexpr int FILE_NOTE_SIZE = 16;
+/* Offsets in a note. */
+constexpr int DATABASE = CHECK_SIZE;
+constexpr int NOW = DATABASE + FILE_NOTE_SIZE;
+constexpr int BEFORE = NOW + FILE_NOTE_SIZE;
 
 /* Writes the identity of a file: inode and birth time. */
 static int note_file(struct file_system *files, const char *path, uint8_t ret_note[FILE_NOTE_SIZE],
@@ -112,7 +107,7 @@ int side_read(struct file_system *files, const struct side_paths *paths, const u
         explanation_set(explanation, "%s: is not as it was written", paths->side);
         return GOSSIP_ERR_DAMAGED;
     }
-    if (note != NULL)
+    if (note != nullptr)
         error = look_at_note(files, paths, note, bytes + SIDE_SIZE - CHECK_SIZE, &is_copied_over,
                              explanation);
     if (error < 0)
@@ -146,7 +141,7 @@ int side_prepare(struct file_system *files, const struct side_paths *paths,
     struct explanation failure;
     int error;
 
-    if (next == NULL)
+    if (next == nullptr)
         return GOSSIP_ERR_NOMEM;
     encode_side(side, bytes);
     memset(ret_note, 0, SIDE_NOTE_SIZE);
@@ -172,7 +167,7 @@ int side_replace(struct file_system *files, const char *path, struct explanation
 {
     char *next = file_beside(path, ".new");
     int error =
-        next == NULL ? GOSSIP_ERR_NOMEM : files->ops->rename(files, next, path, explanation);
+        next == nullptr ? GOSSIP_ERR_NOMEM : files->ops->rename(files, next, path, explanation);
 
     free(next);
     if (error < 0) {
@@ -187,7 +182,7 @@ void side_abandon(struct file_system *files, const char *path)
     char *next = file_beside(path, ".new");
     struct explanation ignored;
 
-    if (next != NULL) /* If it stays, the next attempt overwrites it. */
+    if (next != nullptr) /* If it stays, the next attempt overwrites it. */
         files->ops->remove(files, next, &ignored);
     free(next);
 }
@@ -216,7 +211,7 @@ int marker_read(struct file_system *files, const char *path, struct gossip_marke
 int marker_write(struct file_system *files, const char *path, const struct gossip_marker *marker,
                  struct explanation *explanation)
 {
-    uint8_t bytes[MARKER_SIZE] = {0};
+    uint8_t bytes[MARKER_SIZE] = {};
 
     memcpy(bytes, "gspmark1", MAGIC_SIZE);
     memcpy(bytes + MAGIC_SIZE, marker->hash, GOSSIP_HASH_SIZE);

@@ -25,7 +25,7 @@
  * another identity. If somebody copies older files over a store's, the side file keeps its
  * identity, but the older database has the note of another side file. (If the database has another
  * identity too, all files were copied to another place. The store's fingerprint shows that.) */
-enum { SIDE_NOTE_SIZE = 8 + 3 * 16 };
+constexpr int SIDE_NOTE_SIZE = 8 + 3 * 16;
 
 /* The paths of a store's database and of its side file. */
 struct side_paths {

@@ -2,7 +2,6 @@
 
 #include <inttypes.h>
 #include <sqlite3.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,11 +12,9 @@
 #include "store/sqlite/sqlite_rows.h"
 
 /* Few enough that a node with a thousand commits a second hardly notices a step. */
-enum {
-    PAGES_PER_STEP = 64,
-    CHECKED_PER_STEP = 64 * 4096, /* Bytes. */
-    STEPS_PER_SYNC = 12,          /* About 3 MB. */
-};
+constexpr int PAGES_PER_STEP = 64;
+constexpr int CHECKED_PER_STEP = 64 * 4096; /* Bytes. */
+constexpr int STEPS_PER_SYNC = 12;          /* About 3 MB. */
 
 struct sqlite_backup {
     struct file_system *files;
@@ -124,7 +121,7 @@ static int connect_to(const struct sqlite_backup *backup, const char *path, sqli
     return code != SQLITE_OK
                ? code
                : sqlite3_exec(*ret_db, "PRAGMA locking_mode = EXCLUSIVE; PRAGMA synchronous = FULL",
-                              NULL, NULL, NULL);
+                              nullptr, nullptr, nullptr);
 }
 
 static int open_copy(struct sqlite_backup *backup, struct explanation *explanation)
@@ -134,7 +131,7 @@ static int open_copy(struct sqlite_backup *backup, struct explanation *explanati
     if (code != SQLITE_OK)
         return failed(backup, code, explanation);
     backup->backup = sqlite3_backup_init(backup->copy, "main", backup->db, "main");
-    return backup->backup == NULL
+    return backup->backup == nullptr
                ? failed(backup, sqlite3_extended_errcode(backup->copy), explanation)
                : GOSSIP_OK;
 }
@@ -145,19 +142,19 @@ int sqlite_backup_begin(sqlite3 *db, struct file_system *files, const char *path
     struct sqlite_backup *backup = calloc(1, sizeof(*backup));
     int error = GOSSIP_ERR_NOMEM;
 
-    if (backup == NULL)
+    if (backup == nullptr)
         return GOSSIP_ERR_NOMEM;
     backup->files = files;
     backup->lock = -1;
     backup->db = db;
     backup->path = file_anchor(files, path);
-    path = backup->path != NULL ? backup->path : path;
+    path = backup->path != nullptr ? backup->path : path;
     backup->copying = file_beside(path, ".copying");
     backup->packing = file_beside(path, ".packing");
     backup->lock_path = file_beside(path, ".copying.lock");
     backup->checked.path = strdup(sqlite3_db_filename(db, "main"));
-    if (backup->path != NULL && backup->copying != NULL && backup->packing != NULL &&
-        backup->lock_path != NULL && backup->checked.path != NULL)
+    if (backup->path != nullptr && backup->copying != nullptr && backup->packing != nullptr &&
+        backup->lock_path != nullptr && backup->checked.path != nullptr)
         error = check_free(backup, explanation);
     if (error == GOSSIP_OK)
         error = lock_copy(backup, explanation);
@@ -193,11 +190,11 @@ static int failed_at_rows(const struct sqlite_backup *backup, int error,
         explanation_set(explanation,
                         "%s: cannot be copied: %.*s; stop its node and run `gossip verify`, which "
                         "tells what is damaged",
-                        backup->checked.path, end == NULL ? (int)strlen(text) : (int)(end - text),
-                        text);
+                        backup->checked.path,
+                        end == nullptr ? (int)strlen(text) : (int)(end - text), text);
     else
         explanation_set(explanation, "%s: copying failed: %.*s; the store is as it was",
-                        backup->path, end == NULL ? (int)strlen(text) : (int)(end - text), text);
+                        backup->path, end == nullptr ? (int)strlen(text) : (int)(end - text), text);
     return error == GOSSIP_ERR_DAMAGED || error == GOSSIP_ERR_NOMEM ? error : GOSSIP_ERR_IO;
 }
 
@@ -221,7 +218,7 @@ static int check_rows(struct sqlite_backup *backup, struct explanation *explanat
         return failed_at_rows(backup, result, explanation);
     if (result == 1) {
         sqlite_rows_free(backup->rows);
-        backup->rows = NULL;
+        backup->rows = nullptr;
     }
     return result;
 }
@@ -233,11 +230,11 @@ static int mark(struct sqlite_backup *backup, struct explanation *explanation)
     int code = sqlite3_exec(backup->copy,
                             "INSERT INTO meta (name, value) VALUES ('backup', 1) "
                             "ON CONFLICT (name) DO UPDATE SET value = excluded.value",
-                            NULL, NULL, NULL);
+                            nullptr, nullptr, nullptr);
 
     if (code == SQLITE_OK)
-        code =
-            sqlite3_wal_checkpoint_v2(backup->copy, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
+        code = sqlite3_wal_checkpoint_v2(backup->copy, nullptr, SQLITE_CHECKPOINT_TRUNCATE, nullptr,
+                                         nullptr);
     return code == SQLITE_OK ? GOSSIP_OK : failed_at_pages(backup, true, code, explanation);
 }
 
@@ -254,7 +251,8 @@ static int name_copy(struct sqlite_backup *backup, struct explanation *explanati
     for (size_t i = 0; i < sizeof(endings) / sizeof(endings[0]) && error == GOSSIP_OK; i++) {
         char *beside = file_beside(backup->copying, endings[i]);
 
-        error = beside == NULL ? GOSSIP_ERR_NOMEM : files->ops->remove(files, beside, explanation);
+        error =
+            beside == nullptr ? GOSSIP_ERR_NOMEM : files->ops->remove(files, beside, explanation);
         free(beside);
     }
     if (error == GOSSIP_OK)
@@ -276,7 +274,7 @@ static int copy_pages(struct sqlite_backup *backup, struct explanation *explanat
     if (code != SQLITE_DONE)
         return failed_at_pages(backup, false, code, explanation);
     code = sqlite3_backup_finish(backup->backup);
-    backup->backup = NULL;
+    backup->backup = nullptr;
     return code == SQLITE_OK ? 1 : failed(backup, code, explanation);
 }
 
@@ -290,7 +288,7 @@ static int finish(struct sqlite_backup *backup, struct explanation *explanation)
     code = sqlite3_close(backup->copy);
     if (code != SQLITE_OK)
         return failed(backup, code, explanation);
-    backup->copy = NULL;
+    backup->copy = nullptr;
     error = name_copy(backup, explanation);
     return error < 0 ? error : 1;
 }
@@ -328,7 +326,7 @@ static int pack_rows(struct sqlite_backup *backup, struct explanation *explanati
         return code == SQLITE_OK ? 0 : failed(backup, code, explanation);
     sqlite3_close(backup->copy);
     backup->copy = backup->pack.to;
-    backup->pack.to = NULL;
+    backup->pack.to = nullptr;
     backup->copying = backup->packing;
     backup->packing = first;
     error = sqlite_file_discard(backup->files, first, explanation);
@@ -339,10 +337,10 @@ static int pack_rows(struct sqlite_backup *backup, struct explanation *explanati
 [[nodiscard]] static int sync_part(struct sqlite_backup *backup)
 {
     sqlite3 *db = backup->is_packing ? backup->pack.to : backup->copy;
-    sqlite3_file *file = NULL;
+    sqlite3_file *file = nullptr;
     int code;
 
-    if ((backup->backup == NULL && !backup->is_packing) || ++backup->steps % STEPS_PER_SYNC != 0)
+    if ((backup->backup == nullptr && !backup->is_packing) || ++backup->steps % STEPS_PER_SYNC != 0)
         return SQLITE_OK;
     code = sqlite3_file_control(db, "main", SQLITE_FCNTL_FILE_POINTER, &file);
     return code == SQLITE_OK ? file->pMethods->xSync(file, SQLITE_SYNC_NORMAL) : code;
@@ -354,7 +352,7 @@ int sqlite_backup_step(struct sqlite_backup *backup, struct explanation *explana
 
     if (result != SQLITE_OK)
         return failed(backup, result, explanation);
-    if (backup->backup != NULL) {
+    if (backup->backup != nullptr) {
         result = copy_pages(backup, explanation);
         return result == 1 ? begin_check(backup, explanation) : result;
     }
@@ -369,7 +367,7 @@ void sqlite_backup_end(struct sqlite_backup *backup)
 {
     struct explanation ignored;
 
-    if (backup == NULL)
+    if (backup == nullptr)
         return;
     sqlite3_backup_finish(backup->backup);
     sqlite_rows_free(backup->rows);

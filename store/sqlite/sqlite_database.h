@@ -11,7 +11,6 @@
 #include "store/sqlite/sqlite_lengths.h"
 #include "store/sqlite/sqlite_waiter.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -29,10 +29,10 @@ void sqlite_entries_clear(struct sqlite_entries *entries)
 /* Returns SQLite's code. */
 static int prepare(struct sqlite_entries *entries, enum entry_statement which)
 {
-    if (entries->statements[which] != NULL)
+    if (entries->statements[which] != nullptr)
         return SQLITE_OK;
     return sqlite3_prepare_v3(entries->database->db, statement_texts[which], -1,
-                              SQLITE_PREPARE_PERSISTENT, &entries->statements[which], NULL);
+                              SQLITE_PREPARE_PERSISTENT, &entries->statements[which], nullptr);
 }
 
 /* Prepares a statement and binds its first two values. Returns SQLite's code. */
@@ -61,7 +61,7 @@ static int run(struct sqlite_entries *entries, sqlite3_stmt *statement, int code
 
 int sqlite_entries_put(struct sqlite_entries *entries, const struct gossip_entry *entry)
 {
-    enum entry_statement which = entry->value == NULL ? ENTRY_REMOVE : ENTRY_PUT;
+    enum entry_statement which = entry->value == nullptr ? ENTRY_REMOVE : ENTRY_PUT;
     int code = begin(entries, which, entry->space, entry->key, entry->key_size);
     sqlite3_stmt *statement = entries->statements[which];
 
@@ -96,8 +96,8 @@ static const uint8_t *blob_of(sqlite3_stmt *row, int column, size_t *ret_size)
 {
     const uint8_t *bytes = sqlite3_column_blob(row, column);
 
-    *ret_size = bytes == NULL ? 0 : (size_t)sqlite3_column_bytes(row, column);
-    return bytes == NULL ? (const uint8_t *)"" : bytes;
+    *ret_size = bytes == nullptr ? 0 : (size_t)sqlite3_column_bytes(row, column);
+    return bytes == nullptr ? (const uint8_t *)"" : bytes;
 }
 
 /* Reads the next row. Returns 1, or 0 at the end. */
@@ -147,7 +147,7 @@ int sqlite_entries_check(struct sqlite_entries *entries, size_t bytes)
     if (code != SQLITE_OK)
         return sqlite_database_failed(entries->database, PHASE_READING, code);
     for (size_t checked = 0; checked < bytes;) {
-        struct gossip_entry entry = {0};
+        struct gossip_entry entry = {};
         int found = next_entry(entries->database, entries->statements[ENTRY_CHECK], &entry);
 
         if (found <= 0) {

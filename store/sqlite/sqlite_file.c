@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <sqlite3.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,18 +17,16 @@
 #include "store/sqlite/migration.h"
 #include "store/sqlite/schema.h"
 
-enum {
-    /* The start of every SQLite file (https://sqlite.org/fileformat2.html#the_database_header). */
-    HEADER_SIZE = 100,
-    HEADER_WRITE_VERSION = 18, /* 2: its journal is a WAL. */
-    HEADER_USER_VERSION = 60,
-    HEADER_APPLICATION_ID = 68,
-};
+/* The start of every SQLite file (https://sqlite.org/fileformat2.html#the_database_header). */
+constexpr int HEADER_SIZE = 100;
+constexpr int HEADER_WRITE_VERSION = 18; /* 2: its journal is a WAL. */
+constexpr int HEADER_USER_VERSION = 60;
+constexpr int HEADER_APPLICATION_ID = 68;
 
 /* Everything that belongs to a database. The side file comes last. */
 static const char *const endings[] = {"-wal",        "-journal",  ".reserve",     ".marker",
                                       ".marker.new", ".side.new", RESCUED_ENDING, ".side"};
-enum { ENDINGS = sizeof(endings) / sizeof(endings[0]) };
+constexpr int ENDINGS = sizeof(endings) / sizeof(endings[0]);
 
 static bool is_beside(struct sqlite_database *database, const char *ending, int *error)
 {
@@ -38,7 +35,7 @@ static bool is_beside(struct sqlite_database *database, const char *ending, int 
     enum file_kind kind = FILE_MISSING;
     uint64_t size;
 
-    if (beside == NULL)
+    if (beside == nullptr)
         *error = GOSSIP_ERR_NOMEM;
     else
         *error = files->ops->examine(files, beside, &kind, &size, &database->explanation);
@@ -72,10 +69,10 @@ int sqlite_file_check_rescued(struct file_system *files, const char *path,
     enum file_kind kind = FILE_MISSING;
     struct explanation step;
 
-    if (copy == NULL)
+    if (copy == nullptr)
         return GOSSIP_ERR_NOMEM;
     /* If that fails, so does opening the store, which tells more. */
-    (void)files->ops->examine(files, copy, &kind, &(uint64_t){0}, &step);
+    (void)files->ops->examine(files, copy, &kind, &(uint64_t){}, &step);
     free(copy);
     if (kind == FILE_MISSING)
         return GOSSIP_OK;
@@ -91,7 +88,7 @@ static int set_rescued_aside(struct sqlite_database *database)
     char *to = file_beside(database->path, EARLIER_ENDING);
     int error = GOSSIP_ERR_NOMEM;
 
-    if (from != NULL && to != NULL && is_beside(database, RESCUED_ENDING, &error))
+    if (from != nullptr && to != nullptr && is_beside(database, RESCUED_ENDING, &error))
         error = database->files->ops->rename(database->files, from, to, &database->explanation);
     free(from);
     free(to);
@@ -120,7 +117,7 @@ static int plain_failed(struct sqlite_database *database, int code)
     sqlite3_vfs *vfs = sqlite3_vfs_find(database->files->vfs);
 
     return sqlite_database_failed_with(database, PHASE_OPENING, code,
-                                       vfs->xGetLastError(vfs, 0, NULL));
+                                       vfs->xGetLastError(vfs, 0, nullptr));
 }
 
 /* A file opened with SQLite's own file functions. If this process opened and closed the database in
@@ -133,7 +130,7 @@ struct plain_file {
 
 static void close_plain(struct plain_file *plain)
 {
-    if (plain->file != NULL && plain->file->pMethods != NULL)
+    if (plain->file != nullptr && plain->file->pMethods != nullptr)
         plain->file->pMethods->xClose(plain->file);
     sqlite3_free_filename(plain->name);
     free(plain->file);
@@ -144,13 +141,13 @@ static int open_plain(struct sqlite_database *database, const char *path, int fl
 {
     sqlite3_vfs *vfs = sqlite3_vfs_find(database->files->vfs);
     struct plain_file plain = {
-        .name = sqlite3_create_filename(path, "", "", 0, NULL),
+        .name = sqlite3_create_filename(path, "", "", 0, nullptr),
         .file = calloc(1, (size_t)vfs->szOsFile),
     };
     int error;
     int code = SQLITE_NOMEM;
 
-    if (plain.name != NULL && plain.file != NULL)
+    if (plain.name != nullptr && plain.file != nullptr)
         code = vfs->xOpen(vfs, plain.name, plain.file, flags, &flags);
     if (code == SQLITE_OK) {
         plain.is_readonly = (flags & SQLITE_OPEN_READONLY) != 0;
@@ -158,7 +155,7 @@ static int open_plain(struct sqlite_database *database, const char *path, int fl
         return GOSSIP_OK;
     }
     if ((code & 0xff) == SQLITE_CANTOPEN) {
-        errno = vfs->xGetLastError(vfs, 0, NULL);
+        errno = vfs->xGetLastError(vfs, 0, nullptr);
         error = file_failed(&database->explanation, path, "open it");
     } else {
         error = sqlite_database_failed(database, PHASE_OPENING, code);
@@ -246,7 +243,7 @@ int sqlite_file_examine(struct sqlite_database *database)
     error = read_header(database, header);
     if (error < 0)
         return error;
-    if (typed_compressor(header, sizeof(header)) != NULL) {
+    if (typed_compressor(header, sizeof(header)) != nullptr) {
         explanation_set(&database->explanation,
                         "%s: is compressed with %s, and must be unpacked first", database->path,
                         typed_compressor(header, sizeof(header)));
@@ -291,7 +288,7 @@ static int build(struct sqlite_database *database, const char *path)
         return error;
     snprintf(text, sizeof(text), "PRAGMA page_size = %d; PRAGMA auto_vacuum = INCREMENTAL",
              database->files->page_size > 0 ? (int)database->files->page_size : SCHEMA_PAGE_SIZE);
-    code = sqlite3_exec(database->db, text, NULL, NULL, NULL);
+    code = sqlite3_exec(database->db, text, nullptr, nullptr, nullptr);
     if (code != SQLITE_OK)
         return sqlite_database_failed(database, PHASE_OPENING, code);
     error = sqlite_database_use_log(database);
@@ -299,14 +296,14 @@ static int build(struct sqlite_database *database, const char *path)
         return error;
     snprintf(text, sizeof(text), "BEGIN; PRAGMA application_id = %d; PRAGMA user_version = %d",
              SCHEMA_APPLICATION_ID, SCHEMA_VERSION);
-    code = sqlite3_exec(database->db, text, NULL, NULL, NULL);
+    code = sqlite3_exec(database->db, text, nullptr, nullptr, nullptr);
     for (size_t i = 0; i < schema_object_count && code == SQLITE_OK; i++)
-        code = sqlite3_exec(database->db, schema_objects[i].sql, NULL, NULL, NULL);
+        code = sqlite3_exec(database->db, schema_objects[i].sql, nullptr, nullptr, nullptr);
     if (code == SQLITE_OK)
-        code = sqlite3_exec(database->db, "COMMIT", NULL, NULL, NULL);
+        code = sqlite3_exec(database->db, "COMMIT", nullptr, nullptr, nullptr);
     if (code == SQLITE_OK)
-        code =
-            sqlite3_wal_checkpoint_v2(database->db, "main", SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
+        code = sqlite3_wal_checkpoint_v2(database->db, "main", SQLITE_CHECKPOINT_TRUNCATE, nullptr,
+                                         nullptr);
     return code == SQLITE_OK ? GOSSIP_OK : sqlite_database_failed(database, PHASE_OPENING, code);
 }
 
@@ -319,7 +316,8 @@ int sqlite_file_discard(struct file_system *files, const char *path,
     for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]) && error == GOSSIP_OK; i++) {
         char *beside = file_beside(path, parts[i]);
 
-        error = beside == NULL ? GOSSIP_ERR_NOMEM : files->ops->remove(files, beside, explanation);
+        error =
+            beside == nullptr ? GOSSIP_ERR_NOMEM : files->ops->remove(files, beside, explanation);
         free(beside);
     }
     return error;
@@ -334,7 +332,7 @@ int sqlite_file_create(struct sqlite_database *database)
     char *creating = file_beside(database->path, ".creating");
     char *wal = file_beside(database->path, ".creating-wal");
     struct explanation ignored;
-    int error = creating == NULL || wal == NULL
+    int error = creating == nullptr || wal == nullptr
                     ? GOSSIP_ERR_NOMEM
                     : sqlite_file_discard(files, creating, &database->explanation);
 
@@ -398,7 +396,10 @@ static uint32_t big_endian(const uint8_t bytes[4])
  */
 static int write_pages_anew(sqlite3_file *file, sqlite3_file *log)
 {
-    enum { HEADER = 32, FRAME = 24, PAGE_MIN = 512, PAGE_MAX = 65536 };
+    constexpr int HEADER = 32;
+    constexpr int FRAME = 24;
+    constexpr int PAGE_MIN = 512;
+    constexpr int PAGE_MAX = 65536;
     uint8_t header[HEADER];
     sqlite3_int64 size;
     sqlite3_int64 log_size;
@@ -461,7 +462,7 @@ static int renew_log(struct sqlite_database *database)
     int error = GOSSIP_ERR_NOMEM;
     int code;
 
-    if (path != NULL)
+    if (path != nullptr)
         error = open_plain(database, path, SQLITE_OPEN_READWRITE | SQLITE_OPEN_WAL, &log);
     free(path);
     if (error < 0)
@@ -485,7 +486,7 @@ static int check_version(struct sqlite_database *database, uint64_t *ret_version
 
     if (error < 0)
         return error;
-    *ret_version = strtoull(answer, NULL, 10);
+    *ret_version = strtoull(answer, nullptr, 10);
     return judge_version(database, *ret_version);
 }
 
@@ -518,14 +519,14 @@ static int judge_object(struct sqlite_database *database, const char *type, cons
  * contain triggers, views and expressions that run when it is used. */
 static int check_schema(struct sqlite_database *database)
 {
-    sqlite3_stmt *statement = NULL;
+    sqlite3_stmt *statement = nullptr;
     size_t seen = 0;
     int error = GOSSIP_OK;
     int code =
         sqlite3_prepare_v2(database->db,
                            "SELECT coalesce(type, ''), coalesce(name, ''), sql FROM sqlite_schema "
                            "WHERE sql IS NOT NULL",
-                           -1, &statement, NULL);
+                           -1, &statement, nullptr);
 
     while (code == SQLITE_OK && error == GOSSIP_OK &&
            (code = sqlite3_step(statement)) == SQLITE_ROW) {
@@ -534,7 +535,7 @@ static int check_schema(struct sqlite_database *database)
         const char *sql = (const char *)sqlite3_column_text(statement, 2);
 
         code = SQLITE_OK;
-        if (type == NULL || name == NULL || sql == NULL)
+        if (type == nullptr || name == nullptr || sql == nullptr)
             code = SQLITE_NOMEM;
         else
             error = judge_object(database, type, name, sql, &seen);
@@ -552,9 +553,8 @@ static int check_schema(struct sqlite_database *database)
 
 /* An SQL function. Returns NULL for values that no row of ours has. The column is NOT NULL, so the
  * migration then fails. */
-static void event_checksum(sqlite3_context *call, int count, sqlite3_value **values)
+static void event_checksum(sqlite3_context *call, int, sqlite3_value **values)
 {
-    (void)count;
     if (sqlite3_value_type(values[0]) == SQLITE_INTEGER &&
         sqlite3_value_type(values[1]) == SQLITE_INTEGER &&
         sqlite3_value_type(values[2]) == SQLITE_INTEGER)
@@ -567,9 +567,8 @@ static void event_checksum(sqlite3_context *call, int count, sqlite3_value **val
                                                   (size_t)sqlite3_value_bytes(values[4])));
 }
 
-static void context_checksum(sqlite3_context *call, int count, sqlite3_value **values)
+static void context_checksum(sqlite3_context *call, int, sqlite3_value **values)
 {
-    (void)count;
     if (sqlite3_value_type(values[0]) == SQLITE_INTEGER)
         sqlite3_result_int64(call, checksum_context((uint64_t)sqlite3_value_int64(values[0]),
                                                     sqlite3_value_blob(values[1]),
@@ -579,20 +578,20 @@ static void context_checksum(sqlite3_context *call, int count, sqlite3_value **v
 /* Adds the SQL functions that steps may call. */
 static int add_functions(sqlite3 *db)
 {
-    enum { FLAGS = SQLITE_UTF8 | SQLITE_DETERMINISTIC | SQLITE_DIRECTONLY };
-    int code =
-        sqlite3_create_function(db, "event_checksum", 5, FLAGS, NULL, event_checksum, NULL, NULL);
+    constexpr int FLAGS = SQLITE_UTF8 | SQLITE_DETERMINISTIC | SQLITE_DIRECTONLY;
+    int code = sqlite3_create_function(db, "event_checksum", 5, FLAGS, nullptr, event_checksum,
+                                       nullptr, nullptr);
 
     return code != SQLITE_OK ? code
-                             : sqlite3_create_function(db, "context_checksum", 2, FLAGS, NULL,
-                                                       context_checksum, NULL, NULL);
+                             : sqlite3_create_function(db, "context_checksum", 2, FLAGS, nullptr,
+                                                       context_checksum, nullptr, nullptr);
 }
 
 /* Runs statement once. If it has parameters, runs it for one range of events after the other. */
 static int run_statement(sqlite3 *db, sqlite3_stmt *statement)
 {
-    enum { EVENTS_AT_ONCE = 5000 };
-    sqlite3_stmt *next = NULL;
+    constexpr int EVENTS_AT_ONCE = 5000;
+    sqlite3_stmt *next = nullptr;
     int64_t last = 0;
     int code;
 
@@ -603,7 +602,7 @@ static int run_statement(sqlite3 *db, sqlite3_stmt *statement)
     }
     code = sqlite3_prepare_v2(
         db, "SELECT delivery FROM events WHERE delivery > ?1 ORDER BY delivery LIMIT 1", -1, &next,
-        NULL);
+        nullptr);
     while (code == SQLITE_OK) {
         int64_t first;
 
@@ -630,10 +629,10 @@ static int run_step(sqlite3 *db, const char *sql)
     int code = SQLITE_OK;
 
     while (code == SQLITE_OK && *sql != '\0') {
-        sqlite3_stmt *statement = NULL;
+        sqlite3_stmt *statement = nullptr;
 
         code = sqlite3_prepare_v2(db, sql, -1, &statement, &sql);
-        if (code == SQLITE_OK && statement != NULL)
+        if (code == SQLITE_OK && statement != nullptr)
             code = run_statement(db, statement);
         sqlite3_finalize(statement);
         if (code == SQLITE_DONE)
@@ -659,15 +658,15 @@ static int migrate(struct sqlite_database *database, uint64_t version)
     database->old_version = version;
     database->reads_old = version == 5 && is_early[0] != '1';
     if (code == SQLITE_OK)
-        code = sqlite3_db_config(database->db, SQLITE_DBCONFIG_DEFENSIVE, 0, NULL);
+        code = sqlite3_db_config(database->db, SQLITE_DBCONFIG_DEFENSIVE, 0, nullptr);
     if (code == SQLITE_OK)
-        code = sqlite3_exec(database->db, "BEGIN IMMEDIATE", NULL, NULL, NULL);
+        code = sqlite3_exec(database->db, "BEGIN IMMEDIATE", nullptr, nullptr, nullptr);
     if (code == SQLITE_OK && is_early[0] == '1')
         code = run_step(database->db, migration_from_early_5);
     while (code == SQLITE_OK && version < SCHEMA_VERSION) {
         const struct migration *step = migration_from((int)version);
 
-        if (step == NULL) {
+        if (step == nullptr) {
             explanation_set(&database->explanation,
                             "%s: nothing leads on from version %" PRIu64 "; %s", database->path,
                             version, sqlite_advice(PHASE_OPENING, GOSSIP_ERR_DAMAGED));
@@ -678,9 +677,9 @@ static int migrate(struct sqlite_database *database, uint64_t version)
     }
     snprintf(text, sizeof(text), "PRAGMA user_version = %d", SCHEMA_VERSION);
     if (code == SQLITE_OK)
-        code = sqlite3_exec(database->db, text, NULL, NULL, NULL);
+        code = sqlite3_exec(database->db, text, nullptr, nullptr, nullptr);
     if (code == SQLITE_OK)
-        code = sqlite3_db_config(database->db, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL);
+        code = sqlite3_db_config(database->db, SQLITE_DBCONFIG_DEFENSIVE, 1, nullptr);
     if (code != SQLITE_OK)
         return sqlite_database_failed(database, PHASE_OPENING, code);
     error = check_schema(database);
@@ -706,7 +705,7 @@ int sqlite_file_settle(struct sqlite_database *database)
     if (sqlite3_get_autocommit(database->db) &&
         (error = migrate(database, database->old_version)) < 0)
         return database->failure = error;
-    code = sqlite3_exec(database->db, "COMMIT", NULL, NULL, NULL);
+    code = sqlite3_exec(database->db, "COMMIT", nullptr, nullptr, nullptr);
     if (code == SQLITE_OK) {
         database->is_migrating = false;
         return sqlite_database_use_log(database);
@@ -727,7 +726,7 @@ int sqlite_file_end_transaction(struct sqlite_database *database)
     if (!database->is_migrating || !database->reads_old)
         return sqlite_file_settle(database);
     if (!sqlite3_get_autocommit(database->db))
-        code = sqlite3_exec(database->db, "ROLLBACK", NULL, NULL, NULL);
+        code = sqlite3_exec(database->db, "ROLLBACK", nullptr, nullptr, nullptr);
     return code == SQLITE_OK ? GOSSIP_OK : sqlite_database_failed(database, PHASE_READING, code);
 }
 
@@ -780,7 +779,7 @@ int sqlite_file_ask(struct sqlite_database *database, bool reads_log, const char
 {
     int error = GOSSIP_OK;
     bool has_log = reads_log && is_beside(database, "-wal", &error);
-    sqlite3_str *builder = sqlite3_str_new(NULL);
+    sqlite3_str *builder = sqlite3_str_new(nullptr);
     int code = SQLITE_NOMEM;
     char *name;
 
@@ -789,15 +788,17 @@ int sqlite_file_ask(struct sqlite_database *database, bool reads_log, const char
         sqlite3_str_appendf(builder, "%%%02x", (unsigned char)*at);
     sqlite3_str_appendall(builder, has_log ? "?vfs=unix-none" : "?immutable=1");
     name = sqlite3_str_finish(builder);
-    if (name != NULL)
-        code = sqlite3_open_v2(name, &database->db, SQLITE_OPEN_READONLY | SQLITE_OPEN_URI, NULL);
+    if (name != nullptr)
+        code =
+            sqlite3_open_v2(name, &database->db, SQLITE_OPEN_READONLY | SQLITE_OPEN_URI, nullptr);
     sqlite3_free(name);
     if (code == SQLITE_OK) /* The file may come from anywhere. */
-        code = sqlite3_db_config(database->db, SQLITE_DBCONFIG_ENABLE_VIEW, 0, NULL);
+        code = sqlite3_db_config(database->db, SQLITE_DBCONFIG_ENABLE_VIEW, 0, nullptr);
     if (code == SQLITE_OK)
-        code = sqlite3_db_config(database->db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
+        code = sqlite3_db_config(database->db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr);
     if (code == SQLITE_OK && has_log)
-        code = sqlite3_exec(database->db, "PRAGMA locking_mode = EXCLUSIVE", NULL, NULL, NULL);
+        code = sqlite3_exec(database->db, "PRAGMA locking_mode = EXCLUSIVE", nullptr, nullptr,
+                            nullptr);
     if (code != SQLITE_OK)
         error = sqlite_database_failed(database, PHASE_OPENING, code);
     else if (error == GOSSIP_OK)
@@ -854,8 +855,8 @@ int sqlite_file_remove(struct sqlite_database *database)
     for (size_t i = 0; i < ENDINGS && error == GOSSIP_OK; i++) {
         char *beside = file_beside(database->path, endings[i]);
 
-        error = beside == NULL ? GOSSIP_ERR_NOMEM
-                               : files->ops->remove(files, beside, &database->explanation);
+        error = beside == nullptr ? GOSSIP_ERR_NOMEM
+                                  : files->ops->remove(files, beside, &database->explanation);
         free(beside);
     }
     if (error == GOSSIP_OK)

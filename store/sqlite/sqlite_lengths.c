@@ -6,16 +6,19 @@
 #include "gossip/base/least.h"
 
 /* https://www.sqlite.org/fileformat2.html#walformat */
-enum { LOG_HEADER_SIZE = 32, FRAME_HEADER_SIZE = 24 };
-enum { DATABASE = SQLITE_FCNTL_FILE_POINTER, LOG = SQLITE_FCNTL_JOURNAL_POINTER };
+constexpr int LOG_HEADER_SIZE = 32;
+constexpr int FRAME_HEADER_SIZE = 24;
+constexpr int DATABASE = SQLITE_FCNTL_FILE_POINTER;
+constexpr int LOG = SQLITE_FCNTL_JOURNAL_POINTER;
 
 static sqlite3_file *file_of(const struct sqlite_lengths *lengths, int which)
 {
-    sqlite3_file *file = NULL;
+    sqlite3_file *file = nullptr;
 
-    if (lengths->db == NULL || sqlite3_file_control(lengths->db, "main", which, &file) != SQLITE_OK)
-        return NULL;
-    return file != NULL && file->pMethods != NULL ? file : NULL;
+    if (lengths->db == nullptr ||
+        sqlite3_file_control(lengths->db, "main", which, &file) != SQLITE_OK)
+        return nullptr;
+    return file != nullptr && file->pMethods != nullptr ? file : nullptr;
 }
 
 /* 0 if it cannot be told. */
@@ -23,7 +26,8 @@ static uint64_t size_of(sqlite3_file *file)
 {
     sqlite3_int64 size = 0;
 
-    return file != NULL && file->pMethods->xFileSize(file, &size) == SQLITE_OK ? (uint64_t)size : 0;
+    return file != nullptr && file->pMethods->xFileSize(file, &size) == SQLITE_OK ? (uint64_t)size
+                                                                                  : 0;
 }
 
 void sqlite_lengths_start(struct sqlite_lengths *lengths, struct sqlite3 *db, bool has_log)
@@ -57,7 +61,7 @@ static bool is_shorter(sqlite3_file *file, uint64_t size)
 {
     uint8_t byte;
 
-    return file != NULL && size > 0 &&
+    return file != nullptr && size > 0 &&
            file->pMethods->xRead(file, &byte, 1, (sqlite3_int64)size - 1) ==
                SQLITE_IOERR_SHORT_READ;
 }
@@ -66,7 +70,7 @@ static bool is_shorter(sqlite3_file *file, uint64_t size)
 static bool has_hole(sqlite3_file *file, uint64_t offset)
 {
     uint32_t word = 1;
-    int code = file == NULL
+    int code = file == nullptr
                    ? SQLITE_IOERR
                    : file->pMethods->xRead(file, &word, sizeof(word), (sqlite3_int64)offset);
 
@@ -84,15 +88,16 @@ static bool is_log_short(const struct sqlite_lengths *lengths, sqlite3_file *log
 
 bool sqlite_lengths_check(struct sqlite_lengths *lengths, enum lengths_check check)
 {
-    sqlite3_file *file =
-        (check & CHECK_DATABASE) != 0 && lengths->database > 0 ? file_of(lengths, DATABASE) : NULL;
+    sqlite3_file *file = (check & CHECK_DATABASE) != 0 && lengths->database > 0
+                             ? file_of(lengths, DATABASE)
+                             : nullptr;
     sqlite3_file *log = file_of(lengths, LOG);
 
     if (lengths->state != LENGTHS_WHOLE)
         return false;
     if (is_shorter(file, lengths->database) || has_hole(file, 0)) {
         lengths->state = LENGTHS_SHORT_DATABASE;
-    } else if (log != NULL && is_log_short(lengths, log, check)) {
+    } else if (log != nullptr && is_log_short(lengths, log, check)) {
         /* A copied log is no loss. But a start would put what is left of it over newer pages. */
         if (!lengths->is_copied ||
             (size_of(log) > 0 && log->pMethods->xTruncate(log, 0) != SQLITE_OK))

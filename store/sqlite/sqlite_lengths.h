@@ -8,7 +8,6 @@
 #ifndef GOSSIP_STORE_SQLITE_LENGTHS_H
 #define GOSSIP_STORE_SQLITE_LENGTHS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct sqlite3;

@@ -16,7 +16,10 @@
 #include "store/sqlite/sqlite_backup.h"
 #include "store/sqlite/sqlite_file.h"
 
-enum { PATIENCE_MS = 2000, PAUSE_MS = 10, COPY_PAUSE_MS = 250, ANSWER_SIZE = 128 };
+constexpr int PATIENCE_MS = 2000;
+constexpr int PAUSE_MS = 10;
+constexpr int COPY_PAUSE_MS = 250;
+constexpr int ANSWER_SIZE = 128;
 
 enum name_state { NAME_OURS, NAME_MISSING, NAME_TAKEN };
 
@@ -26,7 +29,7 @@ static const char *last_part(const char *path)
 {
     const char *slash = strrchr(path, '/');
 
-    return slash == NULL ? path : slash + 1;
+    return slash == nullptr ? path : slash + 1;
 }
 
 /* A name that cannot be looked up counts as ours: that says nothing about the file. The first file
@@ -35,7 +38,7 @@ static enum name_state look_up(struct watched_name *watched)
 {
     struct file_number found;
 
-    if (watched->name == NULL)
+    if (watched->name == nullptr)
         return NAME_OURS;
     if (!file_number_read(watched->directory, watched->name, &found))
         return errno == ENOENT && watched->file.inode != 0 ? NAME_MISSING : NAME_OURS;
@@ -106,12 +109,13 @@ static int watch(struct watched_name *watched, const char *path, struct explanat
 static char *resolve_directory(const struct file_system *files, const char *path)
 {
     char *written = strndup(path, (size_t)(last_part(path) - path));
-    char *directory = written == NULL ? NULL : file_anchor(files, *written ? written : ".");
-    char *whole = NULL;
+    char *directory = written == nullptr ? nullptr : file_anchor(files, *written ? written : ".");
+    char *whole = nullptr;
 
-    if (directory != NULL && asprintf(&whole, "%s/%s", strcmp(directory, "/") == 0 ? "" : directory,
-                                      last_part(path)) < 0)
-        whole = NULL;
+    if (directory != nullptr &&
+        asprintf(&whole, "%s/%s", strcmp(directory, "/") == 0 ? "" : directory, last_part(path)) <
+            0)
+        whole = nullptr;
     free(written);
     free(directory);
     return whole;
@@ -128,21 +132,21 @@ int sqlite_names_start(struct sqlite_names *names, struct sqlite_database *datab
     names->given = resolve_directory(database->files, given);
     names->log_path = file_beside(database->path, "-wal");
     names->written = file_absolute(given);
-    if (names->given == NULL || names->written == NULL || names->log_path == NULL)
+    if (names->given == nullptr || names->written == nullptr || names->log_path == nullptr)
         return GOSSIP_ERR_NOMEM;
     snprintf(directory, sizeof(directory), "%.*s",
              (int)(last_part(names->given) - names->given) - 1, names->given);
     names->from_parent = file_beside("../", last_part(directory));
-    error = names->from_parent == NULL
+    error = names->from_parent == nullptr
                 ? GOSSIP_ERR_NOMEM
                 : watch(&names->database, database->path, &database->explanation);
     if (error == GOSSIP_OK && readlink(given, directory, 1) > 0)
         error = watch(&names->link, names->given, &database->explanation);
     if (error < 0)
         return error;
-    names->log = (struct watched_name){names->database.directory, last_part(names->log_path), {0}};
+    names->log = (struct watched_name){names->database.directory, last_part(names->log_path), {}};
     names->home.directory = names->parent.directory =
-        names->link.name != NULL ? names->link.directory : names->database.directory;
+        names->link.name != nullptr ? names->link.directory : names->database.directory;
     names->home.name = names->from_parent;
     names->parent.name = "..";
     names->is_watching = file_number_read(names->home.directory, ".", &names->home.file);
@@ -150,15 +154,15 @@ int sqlite_names_start(struct sqlite_names *names, struct sqlite_database *datab
      * lose. */
     (void)sqlite_names_are_lost(names);
     if (has_directory_moved(names))
-        names->home.name = NULL;
+        names->home.name = nullptr;
     return GOSSIP_OK;
 }
 
 void sqlite_names_clear(struct sqlite_names *names)
 {
-    if (names->database.name != NULL)
+    if (names->database.name != nullptr)
         close(names->database.directory);
-    if (names->link.name != NULL)
+    if (names->link.name != nullptr)
         close(names->link.directory);
     free(names->given);
     free(names->written);
@@ -217,7 +221,7 @@ static bool is_at_its_path(const struct sqlite_names *names)
 
     return file_number_read(AT_FDCWD, names->written, &found) &&
            file_number_is(found,
-                          names->link.name != NULL ? names->link.file : names->database.file);
+                          names->link.name != nullptr ? names->link.file : names->database.file);
 }
 
 /* Whether the path leads to a store of this node in another directory, as after a move to another
@@ -232,7 +236,7 @@ static bool is_superseded(struct sqlite_names *names, struct sqlite_database *da
     char path[PATH_MAX];
     struct stat status;
 
-    names->stranger = (struct file_number){0};
+    names->stranger = (struct file_number){};
     if (stat(names->written, &status) < 0)
         return false;
     found = (struct file_number){status.st_ino, status.st_dev};
@@ -300,7 +304,7 @@ static void drop_reserve(const struct sqlite_names *names, const struct sqlite_r
 static int write_copy(struct sqlite_room *room, const char *store)
 {
     struct sqlite_database *database = room->database;
-    struct sqlite_backup *backup = NULL;
+    struct sqlite_backup *backup = nullptr;
     char path[PATH_MAX + sizeof(RESCUED_ENDING)];
     struct gossip_usage usage;
     struct statvfs volume;
@@ -374,7 +378,7 @@ static enum store_files give_way(struct sqlite_names *names, struct sqlite_room 
     /* The copy may still be under way. */
     for (unsigned ms = 0; ms < PATIENCE_MS && !successor_has_all(names, database);
          ms += COPY_PAUSE_MS)
-        nanosleep(&(struct timespec){.tv_nsec = COPY_PAUSE_MS * 1000000L}, NULL);
+        nanosleep(&(struct timespec){.tv_nsec = COPY_PAUSE_MS * 1000000L}, nullptr);
     if (successor_has_all(names, database) && is_successor_whole(names, database)) {
         explanation_set(&database->explanation,
                         "%s: now leads to a copy of the store, which has all that was "
@@ -464,7 +468,7 @@ static enum store_files await_names(struct sqlite_names *names, struct sqlite_ro
             names->is_given_up = is_of_other_node(names, room->database);
             return names->is_given_up ? STORE_FILES_MOVED : rescue(names, room);
         }
-        nanosleep(&(struct timespec){.tv_nsec = PAUSE_MS * 1000000L}, NULL);
+        nanosleep(&(struct timespec){.tv_nsec = PAUSE_MS * 1000000L}, nullptr);
     }
     return names->state;
 }

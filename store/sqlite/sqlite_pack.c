@@ -10,10 +10,10 @@
 
 int sqlite_pack_is_needed(sqlite3 *db, bool *ret_is_needed)
 {
-    sqlite3_stmt *statement = NULL;
+    sqlite3_stmt *statement = nullptr;
     int code = sqlite3_prepare_v2(
         db, "SELECT freelist_count > 0 OR " HAS_FLOOR " FROM pragma_freelist_count", -1, &statement,
-        NULL);
+        nullptr);
 
     if (code == SQLITE_OK)
         code = sqlite3_step(statement);
@@ -25,8 +25,8 @@ int sqlite_pack_is_needed(sqlite3 *db, bool *ret_is_needed)
 /* The new file has no name of its own yet, so it needs no journal. */
 int sqlite_pack_begin(struct sqlite_pack *pack)
 {
-    sqlite3_stmt *statement = NULL;
-    int code = sqlite3_prepare_v2(pack->from, "PRAGMA page_size", -1, &statement, NULL);
+    sqlite3_stmt *statement = nullptr;
+    int code = sqlite3_prepare_v2(pack->from, "PRAGMA page_size", -1, &statement, nullptr);
     char text[256];
     int page_size;
 
@@ -41,9 +41,9 @@ int sqlite_pack_begin(struct sqlite_pack *pack)
              "BEGIN; "
              "PRAGMA application_id = %d; PRAGMA user_version = %d",
              page_size, SCHEMA_APPLICATION_ID, SCHEMA_VERSION);
-    code = sqlite3_exec(pack->to, text, NULL, NULL, NULL);
+    code = sqlite3_exec(pack->to, text, nullptr, nullptr, nullptr);
     for (size_t i = 0; i < schema_object_count && code == SQLITE_OK; i++)
-        code = sqlite3_exec(pack->to, schema_objects[i].sql, NULL, NULL, NULL);
+        code = sqlite3_exec(pack->to, schema_objects[i].sql, nullptr, nullptr, nullptr);
     return code;
 }
 
@@ -51,7 +51,7 @@ void sqlite_pack_clear(struct sqlite_pack *pack)
 {
     sqlite3_finalize(pack->select);
     sqlite3_finalize(pack->insert);
-    pack->select = pack->insert = NULL;
+    pack->select = pack->insert = nullptr;
 }
 
 /* The index of keys (spaces 1 and 2) may name keys that were pruned. A node makes it again. */
@@ -65,12 +65,12 @@ static int begin_table(struct sqlite_pack *pack, const char *name)
              strcmp(name, "entries") == 0 ? " WHERE space > 2 OR NOT " HAS_FLOOR
                                             " ORDER BY space, key"
                                           : "");
-    code = sqlite3_prepare_v2(pack->from, text, -1, &pack->select, NULL);
+    code = sqlite3_prepare_v2(pack->from, text, -1, &pack->select, nullptr);
     if (code != SQLITE_OK)
         return code;
     snprintf(text, sizeof(text), "INSERT INTO %s VALUES (%.*s)", name,
              2 * sqlite3_column_count(pack->select) - 1, values);
-    return sqlite3_prepare_v2(pack->to, text, -1, &pack->insert, NULL);
+    return sqlite3_prepare_v2(pack->to, text, -1, &pack->insert, nullptr);
 }
 
 /* Returns SQLITE_OK, or SQLITE_DONE at the end of the table. */
@@ -104,7 +104,8 @@ int sqlite_pack_step(struct sqlite_pack *pack, size_t bytes)
         if (strcmp(object->type, "table") != 0)
             code = SQLITE_DONE;
         else
-            code = pack->select == NULL ? begin_table(pack, object->name) : copy_row(pack, &done);
+            code =
+                pack->select == nullptr ? begin_table(pack, object->name) : copy_row(pack, &done);
         if (code == SQLITE_DONE) {
             sqlite_pack_clear(pack);
             pack->object++;
@@ -113,6 +114,6 @@ int sqlite_pack_step(struct sqlite_pack *pack, size_t bytes)
     }
     if (code != SQLITE_OK || pack->object < schema_object_count)
         return code;
-    code = sqlite3_exec(pack->to, "COMMIT; PRAGMA journal_mode = WAL", NULL, NULL, NULL);
+    code = sqlite3_exec(pack->to, "COMMIT; PRAGMA journal_mode = WAL", nullptr, nullptr, nullptr);
     return code == SQLITE_OK ? SQLITE_DONE : code;
 }

@@ -5,7 +5,6 @@
 #ifndef GOSSIP_STORE_SQLITE_PACK_H
 #define GOSSIP_STORE_SQLITE_PACK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct sqlite3;

@@ -3,7 +3,6 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <sqlite3.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -135,9 +134,9 @@ static bool column_blob(sqlite3_stmt *row, int column, const uint8_t **ret_bytes
     const uint8_t *bytes = sqlite3_column_blob(row, column);
     size_t size = (size_t)sqlite3_column_bytes(row, column);
 
-    if (sqlite3_column_type(row, column) != SQLITE_BLOB || (bytes == NULL && size > 0))
+    if (sqlite3_column_type(row, column) != SQLITE_BLOB || (bytes == nullptr && size > 0))
         return false;
-    *ret_bytes = bytes == NULL ? empty : bytes;
+    *ret_bytes = bytes == nullptr ? empty : bytes;
     *ret_size = size;
     return true;
 }
@@ -158,7 +157,7 @@ static bool column_text(sqlite3_stmt *row, int column, const char **ret_text)
     if (sqlite3_column_type(row, column) != SQLITE_TEXT)
         return false;
     *ret_text = (const char *)sqlite3_column_text(row, column);
-    return *ret_text != NULL && strlen(*ret_text) == (size_t)sqlite3_column_bytes(row, column);
+    return *ret_text != nullptr && strlen(*ret_text) == (size_t)sqlite3_column_bytes(row, column);
 }
 
 static bool read_meta(sqlite3_stmt *row, struct gossip_record *record)
@@ -302,10 +301,10 @@ struct binder {
 static struct binder bind(struct sqlite_rows *rows, enum statement statement)
 {
     sqlite3_stmt **prepared = &rows->statements[statement];
-    int code = *prepared != NULL
+    int code = *prepared != nullptr
                    ? SQLITE_OK
                    : sqlite3_prepare_v3(rows->database->db, statement_texts[statement], -1,
-                                        SQLITE_PREPARE_PERSISTENT, prepared, NULL);
+                                        SQLITE_PREPARE_PERSISTENT, prepared, nullptr);
 
     return (struct binder){*prepared, 1, code};
 }
@@ -317,7 +316,7 @@ static int step(const struct binder *binder)
 
 static void finish(sqlite3_stmt *statement)
 {
-    if (statement == NULL)
+    if (statement == nullptr)
         return;
     /* sqlite3_reset() repeats the error of the last step. */
     sqlite3_reset(statement);
@@ -402,7 +401,7 @@ static int put_meta(struct sqlite_rows *rows, const struct gossip_meta_record *m
     struct binder binder = bind(rows, PUT_META);
 
     bind_text(&binder, meta->name);
-    if (meta->bytes == NULL)
+    if (meta->bytes == nullptr)
         bind_number(&binder, meta->number);
     else
         bind_blob(&binder, meta->bytes, meta->size);
@@ -447,9 +446,9 @@ static int put_mention(struct sqlite_rows *rows, const struct gossip_mention_rec
 
 static int put_signed(struct sqlite_rows *rows, const struct gossip_signed_record *record)
 {
-    struct binder binder = bind(rows, record->bytes == NULL ? FORGET_RECORD : PUT_RECORD);
+    struct binder binder = bind(rows, record->bytes == nullptr ? FORGET_RECORD : PUT_RECORD);
 
-    if (record->bytes == NULL) {
+    if (record->bytes == nullptr) {
         bind_blob(&binder, record->id, sizeof(record->id));
         return put(rows, &binder);
     }
@@ -477,7 +476,7 @@ static void join_hash_and_seal(const struct gossip_event_record *event,
 {
     memcpy(ret_joined, event->hash, GOSSIP_HASH_SIZE);
     *ret_size = GOSSIP_HASH_SIZE;
-    if (event->seal == NULL)
+    if (event->seal == nullptr)
         return;
     memcpy(ret_joined + GOSSIP_HASH_SIZE, event->seal, GOSSIP_SIGNATURE_SIZE);
     *ret_size += GOSSIP_SIGNATURE_SIZE;
@@ -546,7 +545,7 @@ static int put_once(struct sqlite_rows *rows, const struct gossip_event_record *
 {
     struct binder binder;
 
-    if (event->once == NULL)
+    if (event->once == nullptr)
         return GOSSIP_OK;
     binder = bind(rows, ADD_ONCE);
     bind_blob(&binder, event->once, GOSSIP_ONCE_HASH_SIZE);
@@ -579,7 +578,7 @@ static int put_new_event(struct sqlite_rows *rows, const struct gossip_event_rec
     }
     if (code != SQLITE_OK)
         return sqlite_database_failed(rows->database, PHASE_SAVING, code);
-    if (event->context == NULL)
+    if (event->context == nullptr)
         return put_once(rows, event);
     binder = bind(rows, ADD_CONTEXT);
     bind_number(&binder, event->delivery);
@@ -729,7 +728,7 @@ int sqlite_rows_load(struct sqlite_rows *rows, gossip_record_visit *visit, void 
 /* A statement keeps its place from call to call. */
 int sqlite_rows_check(struct sqlite_rows *rows, size_t *part, size_t bytes)
 {
-    enum { ROW_COST = 256 };
+    constexpr int ROW_COST = 256;
     static const struct {
         enum statement statement;
         enum gossip_record_kind kind;
@@ -872,7 +871,7 @@ int sqlite_rows_prepare(struct sqlite_database *database, struct sqlite_rows **r
     int code;
     int error;
 
-    if (rows == NULL)
+    if (rows == nullptr)
         return GOSSIP_ERR_NOMEM;
     process_mark_make(&rows->process);
     rows->database = database;
@@ -891,17 +890,17 @@ int sqlite_rows_prepare(struct sqlite_database *database, struct sqlite_rows **r
 
 void sqlite_rows_free(struct sqlite_rows *rows)
 {
-    if (rows == NULL)
+    if (rows == nullptr)
         return;
     if (process_is_child(&rows->process)) {
         /* This is a child. To close the connection here would remove the log that the parent writes
          * to. */
-        rows->database->db = NULL;
+        rows->database->db = nullptr;
         rows->database->failure = GOSSIP_ERR_CHILD;
     }
-    for (size_t i = 0; i < STATEMENTS && rows->database->db != NULL; i++)
+    for (size_t i = 0; i < STATEMENTS && rows->database->db != nullptr; i++)
         sqlite3_finalize(rows->statements[i]);
-    if (rows->database->db != NULL)
+    if (rows->database->db != nullptr)
         sqlite_entries_clear(&rows->entries);
     process_mark_clear(&rows->process);
     free(rows);

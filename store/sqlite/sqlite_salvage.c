@@ -23,7 +23,7 @@
 #include "store/sqlite/sqlite_database.h"
 #include "store/sqlite/sqlite_tree.h"
 
-enum { TEXT_MAX = 1024 };
+constexpr int TEXT_MAX = 1024;
 
 /* The texts of a row: in the file they are not terminated. */
 typedef bool salvage_row(const struct tree_row *row, char text[TEXT_MAX],
@@ -51,7 +51,7 @@ static bool has_bytes(const struct tree_column *column)
 /* Returns the bytes of a column that must have this size; NULL: it has not. */
 static const uint8_t *fixed(const struct tree_column *column, size_t size)
 {
-    return has_bytes(column) && column->size == size ? column->bytes : NULL;
+    return has_bytes(column) && column->size == size ? column->bytes : nullptr;
 }
 
 static bool number(const struct tree_column *column, uint64_t max, uint64_t *ret_number)
@@ -65,7 +65,7 @@ static bool number(const struct tree_column *column, uint64_t max, uint64_t *ret
 static bool text(const struct tree_column *column, char ret_text[TEXT_MAX])
 {
     if (!has_bytes(column) || column->size >= TEXT_MAX ||
-        memchr(column->bytes, '\0', column->size) != NULL)
+        memchr(column->bytes, '\0', column->size) != nullptr)
         return false;
     memcpy(ret_text, column->bytes, column->size);
     ret_text[column->size] = '\0';
@@ -88,16 +88,14 @@ static bool salvage_meta(const struct tree_row *row, char name[TEXT_MAX],
     return true;
 }
 
-static bool salvage_author(const struct tree_row *row, char unused[TEXT_MAX],
-                           struct gossip_record *record)
+static bool salvage_author(const struct tree_row *row, char[TEXT_MAX], struct gossip_record *record)
 {
     struct gossip_author_record *author = &record->as.author;
     const uint8_t *key = fixed(&row->columns[2], GOSSIP_KEY_SIZE);
     const uint8_t *epoch = fixed(&row->columns[3], GOSSIP_EPOCH_SIZE);
     uint64_t have;
 
-    (void)unused;
-    if (key == NULL || epoch == NULL || row->number < 0 || row->number > UINT32_MAX)
+    if (key == nullptr || epoch == nullptr || row->number < 0 || row->number > UINT32_MAX)
         return false;
     author->number = (uint32_t)row->number;
     memcpy(author->key, key, GOSSIP_KEY_SIZE);
@@ -108,14 +106,12 @@ static bool salvage_author(const struct tree_row *row, char unused[TEXT_MAX],
     return true;
 }
 
-static bool salvage_signed(const struct tree_row *row, char unused[TEXT_MAX],
-                           struct gossip_record *record)
+static bool salvage_signed(const struct tree_row *row, char[TEXT_MAX], struct gossip_record *record)
 {
     struct gossip_signed_record *shown = &record->as.signed_record;
     const struct tree_column *bytes = &row->columns[2];
 
-    (void)unused;
-    if (fixed(&row->columns[0], GOSSIP_HASH_SIZE) == NULL || !has_bytes(bytes) ||
+    if (fixed(&row->columns[0], GOSSIP_HASH_SIZE) == nullptr || !has_bytes(bytes) ||
         bytes->size == 0 || bytes->size > GOSSIP_RECORD_MAX)
         return false;
     shown->bytes = bytes->bytes;
@@ -130,21 +126,19 @@ static bool salvage_peer(const struct tree_row *row, char address[TEXT_MAX],
     struct gossip_peer_record *peer = &record->as.peer;
     const uint8_t *key = fixed(&row->columns[0], GOSSIP_KEY_SIZE);
 
-    if (key == NULL || !text(&row->columns[1], address))
+    if (key == nullptr || !text(&row->columns[1], address))
         return false;
     memcpy(peer->key, key, GOSSIP_KEY_SIZE);
     return record_address_from_text(address, &peer->address);
 }
 
-static bool salvage_event(const struct tree_row *row, char unused[TEXT_MAX],
-                          struct gossip_record *record)
+static bool salvage_event(const struct tree_row *row, char[TEXT_MAX], struct gossip_record *record)
 {
     struct gossip_event_record *event = &record->as.event;
     const struct tree_column *hash_seal = &row->columns[3];
     const struct tree_column *body = &row->columns[4];
     uint64_t author;
 
-    (void)unused;
     if (row->number < 0 || !number(&row->columns[1], UINT32_MAX, &author) ||
         !number(&row->columns[2], INT64_MAX, &event->seq) || !has_bytes(hash_seal) ||
         hash_seal->size < GOSSIP_HASH_SIZE || !has_bytes(body) || body->size > GOSSIP_BODY_MAX)
@@ -193,9 +187,8 @@ static bool is_entries_index(const struct tree_row *row)
     return resembles(&row->columns[1], "sqlite_autoindex_entries_1", true);
 }
 
-static bool is_schema(void *context, const struct tree_row *row)
+static bool is_schema(void *, const struct tree_row *row)
 {
-    (void)context;
     return row->columns[3].type == TREE_NUMBER &&
            (has_bytes(&row->columns[4]) || is_entries_index(row));
 }
@@ -207,9 +200,9 @@ static int take_root(void *context, const struct tree_row *row)
     uint32_t *roots = context;
     char start[32];
 
-    if (row != NULL && is_entries_index(row))
+    if (row != nullptr && is_entries_index(row))
         roots[ENTRIES_INDEX] = (uint32_t)row->columns[3].number;
-    for (size_t i = 0; row != NULL && i <= ENTRIES; i++) {
+    for (size_t i = 0; row != nullptr && i <= ENTRIES; i++) {
         const char *name = i == ENTRIES ? "entries" : tables[i].name;
 
         snprintf(start, sizeof(start), "CREATE TABLE %s ", name);
@@ -239,7 +232,7 @@ static int show(void *context, const struct tree_row *row)
     char text[TEXT_MAX];
     int result;
 
-    if (row == NULL || !salvage->read(row, text, &record)) {
+    if (row == nullptr || !salvage->read(row, text, &record)) {
         salvage->told.unreadable++;
         salvage->is_whole = false;
         return 0;
@@ -278,7 +271,7 @@ static int show_entry(void *context, const struct tree_row *row)
     struct gossip_entry entry;
     int result;
 
-    if (row == NULL) {
+    if (row == nullptr) {
         salvage->told.unreadable += salvage->is_pruned && !salvage->is_index;
         return 0;
     }
@@ -313,7 +306,7 @@ static int show_entries(struct salvage *salvage, struct tree *tree, const uint32
 
 static int show_tables(struct salvage *salvage, struct tree *tree)
 {
-    uint32_t roots[ROOTS] = {0};
+    uint32_t roots[ROOTS] = {};
     int result =
         tree_walk(tree, TREE_SCHEMA_ROOT, &(struct tree_visitor){is_schema, take_root, roots});
 
@@ -347,19 +340,19 @@ static int open_copy(struct file_system *files, const char *path, sqlite3 **ret_
                             "PRAGMA locking_mode = EXCLUSIVE; PRAGMA writable_schema = ON; "
                             "PRAGMA trusted_schema = OFF; PRAGMA cell_size_check = ON; "
                             "PRAGMA mmap_size = 0; PRAGMA temp_store = MEMORY",
-                            NULL, NULL, NULL);
-    return code == SQLITE_OK ? sqlite3_db_config(*ret_db, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL)
+                            nullptr, nullptr, nullptr);
+    return code == SQLITE_OK ? sqlite3_db_config(*ret_db, SQLITE_DBCONFIG_DEFENSIVE, 1, nullptr)
                              : code;
 }
 
 /* Tells whether the tables, indexes and views are exactly ours. Returns SQLite's code. */
 static int has_our_schema(sqlite3 *db, bool *ret_is_ours)
 {
-    sqlite3_stmt *statement = NULL;
+    sqlite3_stmt *statement = nullptr;
     bool is_ours = true;
     size_t count = 0;
     int code = sqlite3_prepare_v2(db, "SELECT name, sql FROM sqlite_schema WHERE sql IS NOT NULL",
-                                  -1, &statement, NULL);
+                                  -1, &statement, nullptr);
 
     while (code == SQLITE_OK && sqlite3_step(statement) == SQLITE_ROW) {
         const char *name = (const char *)sqlite3_column_text(statement, 0);
@@ -367,7 +360,7 @@ static int has_our_schema(sqlite3 *db, bool *ret_is_ours)
         size_t i = 0;
 
         while (
-            i < schema_object_count && name != NULL && sql != NULL &&
+            i < schema_object_count && name != nullptr && sql != nullptr &&
             (strcmp(schema_objects[i].name, name) != 0 || strcmp(schema_objects[i].sql, sql) != 0))
             i++;
         is_ours = is_ours && i < schema_object_count;
@@ -379,14 +372,14 @@ static int has_our_schema(sqlite3 *db, bool *ret_is_ours)
 
 int sqlite_store_is_newer(struct file_system *files, const char *path)
 {
-    sqlite3_stmt *version = NULL;
-    sqlite3 *db = NULL;
+    sqlite3_stmt *version = nullptr;
+    sqlite3 *db = nullptr;
     bool is_newer = false;
     bool is_ours = false;
     int code = open_copy(files, path, &db);
 
     if (code == SQLITE_OK)
-        code = sqlite3_prepare_v2(db, "PRAGMA user_version", -1, &version, NULL);
+        code = sqlite3_prepare_v2(db, "PRAGMA user_version", -1, &version, nullptr);
     if (code == SQLITE_OK && sqlite3_step(version) == SQLITE_ROW)
         is_newer = sqlite3_column_int64(version, 0) > SCHEMA_VERSION;
     if (code == SQLITE_OK)
@@ -401,7 +394,7 @@ int sqlite_store_is_newer(struct file_system *files, const char *path)
 
 /* What SQLite must find at the start of the file to open it at all. Every store has the same bytes
  * there. https://www.sqlite.org/fileformat2.html#the_database_header */
-enum { START_SIZE = 24 };
+constexpr int START_SIZE = 24;
 
 struct start {
     uint8_t bytes[START_SIZE];
@@ -440,16 +433,16 @@ static void mend_start(sqlite3_file *file, struct start *ret_start)
 static int take_log(sqlite3 *db)
 {
     /* SQLite opens the log at the first read. */
-    int code = sqlite3_exec(db, "PRAGMA schema_version", NULL, NULL, NULL);
-    sqlite3_file *log = NULL;
+    int code = sqlite3_exec(db, "PRAGMA schema_version", nullptr, nullptr, nullptr);
+    sqlite3_file *log = nullptr;
     int refusal = 0;
 
     if (code == SQLITE_OK)
-        code = sqlite3_wal_checkpoint_v2(db, "main", SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
+        code = sqlite3_wal_checkpoint_v2(db, "main", SQLITE_CHECKPOINT_TRUNCATE, nullptr, nullptr);
     /* SQLite calls it damage if the disk refuses a read. */
     if (code == SQLITE_CORRUPT &&
         sqlite3_file_control(db, "main", SQLITE_FCNTL_JOURNAL_POINTER, &log) == SQLITE_OK &&
-        log != NULL && log->pMethods != NULL &&
+        log != nullptr && log->pMethods != nullptr &&
         log->pMethods->xFileControl(log, SQLITE_FCNTL_LAST_ERRNO, &refusal) == SQLITE_OK &&
         refusal != 0)
         return GOSSIP_ERR_IO;
@@ -467,11 +460,11 @@ int sqlite_store_salvage(struct file_system *files, const char *path, gossip_rec
                          void *context, struct gossip_salvaged *ret_salvaged)
 {
     struct salvage salvage = {.visit = visit, .context = context};
-    struct tree *tree = NULL;
-    sqlite3_file *file = NULL;
+    struct tree *tree = nullptr;
+    sqlite3_file *file = nullptr;
     struct start start;
     sqlite3 *db;
-    int error = sqlite_database_begin(&(struct sqlite_database){0}, files);
+    int error = sqlite_database_begin(&(struct sqlite_database){}, files);
     int code;
 
     if (error < 0)
@@ -484,7 +477,7 @@ int sqlite_store_salvage(struct file_system *files, const char *path, gossip_rec
         error = GOSSIP_ERR_FULL;
     if (code == SQLITE_OK &&
         sqlite3_file_control(db, "main", SQLITE_FCNTL_FILE_POINTER, &file) == SQLITE_OK &&
-        file->pMethods != NULL) {
+        file->pMethods != nullptr) {
         mend_start(file, &start);
         error = take_log(db);
         code = error == GOSSIP_OK ? tree_open(file, &tree) : error;
@@ -498,7 +491,7 @@ int sqlite_store_salvage(struct file_system *files, const char *path, gossip_rec
             file->pMethods->xWrite(file, start.bytes, START_SIZE, 0);
     }
     sqlite3_close(db);
-    if (error >= 0 && ret_salvaged != NULL)
+    if (error >= 0 && ret_salvaged != nullptr)
         *ret_salvaged = salvage.told;
     return error;
 }

@@ -1,7 +1,6 @@
 #include "store/sqlite/sqlite_tree.h"
 
 #include <sqlite3.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,26 +9,24 @@
 #include "gossip/gossip.h"
 #include "gossip/limits.h"
 
-enum {
-    FILE_HEADER_SIZE = 100, /* The first page has it before its own header. */
-    PAGE_SIZE_AT = 16,
-    RESERVED_AT = 20,
-    FREE_AT = 32, /* The first page of the list of free pages. */
-    PAGE_SIZE_MIN = 512,
-    PAGE_SIZE_MAX = 65536,
+constexpr int FILE_HEADER_SIZE = 100; /* The first page has it before its own header. */
+constexpr int PAGE_SIZE_AT = 16;
+constexpr int RESERVED_AT = 20;
+constexpr int FREE_AT = 32; /* The first page of the list of free pages. */
+constexpr int PAGE_SIZE_MIN = 512;
+constexpr int PAGE_SIZE_MAX = 65536;
 
-    /* Kinds of pages. Those of a table WITHOUT ROWID are pages of an index. */
-    INDEX_INNER = 2,
-    TABLE_INNER = 5,
-    INDEX_LEAF = 10,
-    TABLE_LEAF = 13,
+/* Kinds of pages. Those of a table WITHOUT ROWID are pages of an index. */
+constexpr int INDEX_INNER = 2;
+constexpr int TABLE_INNER = 5;
+constexpr int INDEX_LEAF = 10;
+constexpr int TABLE_LEAF = 13;
 
-    /* SQLite's own limit. */
-    DEPTH_MAX = 20,
+/* SQLite's own limit. */
+constexpr int DEPTH_MAX = 20;
 
-    /* The longest row is an event. Any other size is damaged. */
-    ROW_SIZE_MAX = GOSSIP_BODY_MAX + 4096,
-};
+/* The longest row is an event. Any other size is damaged. */
+constexpr int ROW_SIZE_MAX = GOSSIP_BODY_MAX + 4096;
 
 struct tree {
     sqlite3_file *file;
@@ -63,7 +60,7 @@ int tree_open(struct sqlite3_file *file, struct tree **ret_tree)
     uint8_t header[FILE_HEADER_SIZE];
     sqlite3_int64 size = 0;
 
-    if (tree == NULL)
+    if (tree == nullptr)
         return GOSSIP_ERR_NOMEM;
     tree->file = file;
     if (file->pMethods->xFileSize(file, &size) != SQLITE_OK || size < FILE_HEADER_SIZE ||
@@ -83,7 +80,7 @@ int tree_open(struct sqlite3_file *file, struct tree **ret_tree)
     tree->seen = malloc(tree->page_count / 8 + 1);
     tree->pages = malloc((DEPTH_MAX + 1) * tree->page_size);
     tree->row = malloc(ROW_SIZE_MAX);
-    if (tree->seen == NULL || tree->pages == NULL || tree->row == NULL) {
+    if (tree->seen == nullptr || tree->pages == nullptr || tree->row == nullptr) {
         tree_close(tree);
         return GOSSIP_ERR_NOMEM;
     }
@@ -93,7 +90,7 @@ int tree_open(struct sqlite3_file *file, struct tree **ret_tree)
 
 void tree_close(struct tree *tree)
 {
-    if (tree == NULL)
+    if (tree == nullptr)
         return;
     free(tree->seen);
     free(tree->pages);
@@ -283,7 +280,7 @@ static int show_row(struct tree *tree, const struct page *page, size_t index)
     struct tree_row row;
     bool is_sound = read_row(tree, page, index, &row);
 
-    return tree->visitor.visit(tree->visitor.context, is_sound ? &row : NULL);
+    return tree->visitor.visit(tree->visitor.context, is_sound ? &row : nullptr);
 }
 
 /* Inner pages of tables have only row numbers. */
@@ -300,7 +297,7 @@ static int walk(struct tree *tree, uint32_t number, unsigned level)
     int result = 0;
 
     if (level == DEPTH_MAX || !enter(tree, number) || !open_page(tree, number, level, &page))
-        return tree->visitor.visit(tree->visitor.context, NULL);
+        return tree->visitor.visit(tree->visitor.context, nullptr);
     for (size_t i = 0; i <= page.count && result == 0; i++) {
         if (page.is_inner)
             result = walk(tree, child_at(tree, &page, i), level + 1);
@@ -381,7 +378,7 @@ static int compare_places(const void *a, const void *b)
  * also after an error. */
 static int find_places(struct tree *tree, struct place **ret_places, size_t *ret_count)
 {
-    struct place *places = NULL;
+    struct place *places = nullptr;
     size_t capacity = 0;
     size_t count = 0;
 
@@ -395,7 +392,7 @@ static int find_places(struct tree *tree, struct place **ret_places, size_t *ret
             !find_number(tree, &page, &place.number))
             continue;
         places = array_reserve(*ret_places, &capacity, count + 1, sizeof(*places));
-        if (places == NULL)
+        if (places == nullptr)
             return GOSSIP_ERR_NOMEM;
         *ret_places = places;
         places[count++] = place;
@@ -408,7 +405,7 @@ static int find_places(struct tree *tree, struct place **ret_places, size_t *ret
 
 static int scan(struct tree *tree)
 {
-    struct place *places = NULL;
+    struct place *places = nullptr;
     size_t count = 0;
     int result = find_places(tree, &places, &count);
 
@@ -416,7 +413,7 @@ static int scan(struct tree *tree)
         struct page page;
 
         if (!open_page(tree, places[i].page, 0, &page)) {
-            result = tree->visitor.visit(tree->visitor.context, NULL);
+            result = tree->visitor.visit(tree->visitor.context, nullptr);
             continue;
         }
         for (size_t j = 0; j < page.count && result == 0; j++)
@@ -436,6 +433,6 @@ int tree_walk(struct tree *tree, uint32_t root, const struct tree_visitor *visit
         forget_pages(tree);
         return walk(tree, root, 0);
     }
-    result = visitor->visit(visitor->context, NULL); /* The damaged page. */
+    result = visitor->visit(visitor->context, nullptr); /* The damaged page. */
     return result == 0 ? scan(tree) : result;
 }

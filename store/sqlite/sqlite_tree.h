@@ -8,17 +8,14 @@
 #ifndef GOSSIP_STORE_SQLITE_TREE_H
 #define GOSSIP_STORE_SQLITE_TREE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 struct sqlite3_file;
 struct tree;
 
-enum {
-    TREE_SCHEMA_ROOT = 1, /* The page where the table sqlite_schema begins. */
-    TREE_COLUMNS_MAX = 16,
-};
+constexpr int TREE_SCHEMA_ROOT = 1; /* The page where the table sqlite_schema begins. */
+constexpr int TREE_COLUMNS_MAX = 16;
 
 enum tree_type {
     TREE_NULL,

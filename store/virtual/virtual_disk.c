@@ -26,16 +26,16 @@ struct virtual_disk *virtual_disk_create(uint64_t seed)
 {
     struct virtual_disk *disk = calloc(1, sizeof(*disk));
 
-    if (disk == NULL)
-        return NULL;
+    if (disk == nullptr)
+        return nullptr;
     disk->lots.state = seed;
     disk->seed = seed;
     disk->machine = seed;
     disk->room = UINT64_MAX;
-    disk->vfs = virtual_vfs_create(disk, NULL);
-    if (disk->vfs == NULL) {
+    disk->vfs = virtual_vfs_create(disk, nullptr);
+    if (disk->vfs == nullptr) {
         free(disk);
-        return NULL;
+        return nullptr;
     }
     disk->system = (struct file_system){&virtual_operations, virtual_vfs_name(disk->vfs)};
     return disk;
@@ -51,13 +51,13 @@ static void assert_closed(const struct virtual_disk *disk)
 {
     for (size_t i = 0; i < VIRTUAL_LOCKS_MAX; i++)
         assert(disk->locks[i][0] == '\0');
-    for (const struct virtual_file *file = disk->files.first; file != NULL; file = file->next)
+    for (const struct virtual_file *file = disk->files.first; file != nullptr; file = file->next)
         assert(file->opened == 0);
 }
 
 void virtual_disk_destroy(struct virtual_disk *disk)
 {
-    if (disk == NULL)
+    if (disk == nullptr)
         return;
     assert_closed(disk);
     virtual_vfs_destroy(disk->vfs);
@@ -165,7 +165,7 @@ bool virtual_disk_flip(struct virtual_disk *disk, const char *name, uint64_t off
     struct virtual_file *file = virtual_files_find(&disk->files, name);
 
     assert(bit < 8);
-    if (file == NULL || offset >= file->shown.size)
+    if (file == nullptr || offset >= file->shown.size)
         return false;
     file->shown.bytes[offset] ^= (uint8_t)(1u << bit);
     if (offset < file->durable.size && file->durable.bytes != file->shown.bytes)
@@ -186,7 +186,7 @@ static bool add_to_image(struct virtual_disk_image *image, const struct virtual_
     file->size = content->size;
     file->bytes =
         malloc((size_t)content->size + 1); /* One more, so that no size is of no memory. */
-    if (file->bytes == NULL)
+    if (file->bytes == nullptr)
         return false;
     if (content->size > 0)
         memcpy(file->bytes, content->bytes, (size_t)content->size);
@@ -199,12 +199,12 @@ struct virtual_disk_image *virtual_disk_copy(const struct virtual_disk *disk, bo
         durable_only ? &disk->files.durable : &disk->files.shown;
     struct virtual_disk_image *image = calloc(1, sizeof(*image));
 
-    for (size_t i = 0; i < directory->count && image != NULL; i++) {
+    for (size_t i = 0; i < directory->count && image != nullptr; i++) {
         const struct virtual_name *name = &directory->names[i];
 
         if (!add_to_image(image, name, durable_only ? &name->file->durable : &name->file->shown)) {
             virtual_disk_image_destroy(image);
-            image = NULL;
+            image = nullptr;
         }
     }
     return image;
@@ -212,7 +212,7 @@ struct virtual_disk_image *virtual_disk_copy(const struct virtual_disk *disk, bo
 
 void virtual_disk_image_destroy(struct virtual_disk_image *image)
 {
-    if (image == NULL)
+    if (image == nullptr)
         return;
     for (size_t i = 0; i < image->count; i++)
         free(image->files[i].bytes);
@@ -238,23 +238,24 @@ static bool restore(struct virtual_disk *disk, const struct virtual_disk_image *
                     enum way_back way, const char *kept)
 {
     struct virtual_files files = {.inodes = disk->files.inodes};
-    const struct virtual_file *left = kept == NULL ? NULL : virtual_files_find(&disk->files, kept);
+    const struct virtual_file *left =
+        kept == nullptr ? nullptr : virtual_files_find(&disk->files, kept);
     bool is_whole =
-        left == NULL || virtual_files_put(&files, kept, left->shown.bytes, left->shown.size);
+        left == nullptr || virtual_files_put(&files, kept, left->shown.bytes, left->shown.size);
 
     assert_closed(disk);
-    if (left != NULL && is_whole)
+    if (left != nullptr && is_whole)
         set_inode(&files, kept, left->inode);
     for (size_t i = 0; i < image->count && is_whole; i++) {
         const struct image_file *file = &image->files[i];
         const struct virtual_file *there = virtual_files_find(&disk->files, file->name);
 
-        if (kept != NULL && strcmp(file->name, kept) == 0)
+        if (kept != nullptr && strcmp(file->name, kept) == 0)
             continue;
         is_whole = virtual_files_put(&files, file->name, file->bytes, file->size);
         if (is_whole && way == AS_THEN)
             set_inode(&files, file->name, file->inode);
-        else if (is_whole && way == AS_NOW && there != NULL)
+        else if (is_whole && way == AS_NOW && there != nullptr)
             set_inode(&files, file->name, there->inode);
     }
     if (!is_whole) {
@@ -268,7 +269,7 @@ static bool restore(struct virtual_disk *disk, const struct virtual_disk_image *
 
 bool virtual_disk_restore(struct virtual_disk *disk, const struct virtual_disk_image *image)
 {
-    return restore(disk, image, AS_THEN, NULL);
+    return restore(disk, image, AS_THEN, nullptr);
 }
 
 bool virtual_disk_restore_but(struct virtual_disk *disk, const struct virtual_disk_image *image,
@@ -279,12 +280,12 @@ bool virtual_disk_restore_but(struct virtual_disk *disk, const struct virtual_di
 
 bool virtual_disk_copy_over(struct virtual_disk *disk, const struct virtual_disk_image *image)
 {
-    return restore(disk, image, AS_NOW, NULL);
+    return restore(disk, image, AS_NOW, nullptr);
 }
 
 bool virtual_disk_copy_back(struct virtual_disk *disk, const struct virtual_disk_image *image)
 {
-    return restore(disk, image, AS_OTHERS, NULL);
+    return restore(disk, image, AS_OTHERS, nullptr);
 }
 
 int virtual_disk_back_up(struct virtual_disk *disk, struct gossip_store *store,
@@ -296,7 +297,7 @@ int virtual_disk_back_up(struct virtual_disk *disk, struct gossip_store *store,
     int result;
 
     disk->room = UINT64_MAX;
-    result = image == NULL ? GOSSIP_ERR_NOMEM : store->ops->backup_begin(store, name.text);
+    result = image == nullptr ? GOSSIP_ERR_NOMEM : store->ops->backup_begin(store, name.text);
     while (result == 0)
         result = store->ops->backup_step(store);
     disk->room = room;
@@ -309,7 +310,7 @@ int virtual_disk_back_up(struct virtual_disk *disk, struct gossip_store *store,
 
         if (strncmp(left.text, name.text, strlen(name.text)) == 0 &&
             virtual_files_delete(&disk->files, left.text) == 0)
-            virtual_files_sync(&disk->files, NULL);
+            virtual_files_sync(&disk->files, nullptr);
     }
     if (result < 0) {
         virtual_disk_image_destroy(image);
@@ -328,10 +329,10 @@ bool virtual_disk_add(struct virtual_disk *disk, const struct virtual_disk_image
 bool virtual_disk_remove(struct virtual_disk *disk, const char *name)
 {
     assert_closed(disk);
-    if (virtual_files_find(&disk->files, name) == NULL ||
+    if (virtual_files_find(&disk->files, name) == nullptr ||
         virtual_files_delete(&disk->files, name) != 0)
         return false;
-    virtual_files_sync(&disk->files, NULL);
+    virtual_files_sync(&disk->files, nullptr);
     return true;
 }
 
@@ -340,7 +341,7 @@ bool virtual_disk_cut(struct virtual_disk *disk, const char *name, uint64_t size
     struct virtual_file *file = virtual_files_find(&disk->files, name);
 
     assert_closed(disk);
-    if (file == NULL || file->shown.size <= size ||
+    if (file == nullptr || file->shown.size <= size ||
         virtual_files_truncate(&disk->files, file, size) != 0)
         return false;
     virtual_files_sync(&disk->files, file);
@@ -363,7 +364,7 @@ uint64_t virtual_disk_size(const struct virtual_disk *disk, const char *name)
 {
     const struct virtual_file *file = virtual_files_find(&disk->files, name);
 
-    return file == NULL ? 0 : file->shown.size;
+    return file == nullptr ? 0 : file->shown.size;
 }
 
 uint64_t virtual_disk_hash(const struct virtual_disk *disk)

@@ -14,8 +14,6 @@
 
 #include "gossip/store.h"
 
-#include <stdbool.h>
-
 struct virtual_disk;
 struct virtual_disk_image; /* What a disk held at one moment. */
 
@@ -64,7 +62,7 @@ struct virtual_disk *virtual_disk_create(uint64_t seed);
 /* Frees the disk; stores on it must have been closed. NULL is allowed. */
 void virtual_disk_destroy(struct virtual_disk *disk);
 
-enum { VIRTUAL_STORE_NAME_MAX = 46 }; /* So that names derived from it have room, too. */
+constexpr int VIRTUAL_STORE_NAME_MAX = 46; /* So that names derived from it have room, too. */
 
 /* As gossip_sqlite_open(), of the file name ("node.db") on disk. The lock is no file: LOCKED where
  * a store that is not closed has it. */

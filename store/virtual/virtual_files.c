@@ -10,7 +10,9 @@
 /* ---- Contents. ---- */
 
 /* A file that outgrows SMALL_FILE is a database or its log, and soon has SMALL_STORE bytes. */
-enum { SMALL_FILE = 2048, SMALL_STORE = 96 * 1024, SHARED_LEAST = 256 * 1024 };
+constexpr int SMALL_FILE = 2048;
+constexpr int SMALL_STORE = 96 * 1024;
+constexpr int SHARED_LEAST = 256 * 1024;
 
 /* Makes room for both contents, so that neither sync nor crash needs memory. */
 static bool reserve(struct virtual_file *file, uint64_t size)
@@ -21,7 +23,7 @@ static bool reserve(struct virtual_file *file, uint64_t size)
 
     if (file->capacity > 0 && file->durable.bytes == file->shown.bytes) {
         durable = malloc((size_t)file->capacity);
-        if (durable == NULL)
+        if (durable == nullptr)
             return false;
         file->durable.bytes = memcpy(durable, file->shown.bytes, (size_t)file->durable.size);
     }
@@ -31,12 +33,12 @@ static bool reserve(struct virtual_file *file, uint64_t size)
         capacity = size;
     if (capacity > SMALL_FILE && capacity < SMALL_STORE)
         capacity = SMALL_STORE;
-    shown = capacity > SIZE_MAX ? NULL : realloc(file->shown.bytes, (size_t)capacity);
-    if (shown == NULL)
+    shown = capacity > SIZE_MAX ? nullptr : realloc(file->shown.bytes, (size_t)capacity);
+    if (shown == nullptr)
         return false;
     file->shown.bytes = shown;
     durable = realloc(file->durable.bytes, (size_t)capacity);
-    if (durable == NULL)
+    if (durable == nullptr)
         return false;
     file->durable.bytes = durable;
     file->capacity = capacity;
@@ -74,7 +76,7 @@ static struct virtual_name *find(struct virtual_directory *directory, const char
     for (size_t i = 0; i < directory->count; i++)
         if (strcmp(directory->names[i].text, name) == 0)
             return &directory->names[i];
-    return NULL;
+    return nullptr;
 }
 
 static struct virtual_file *find_file(const struct virtual_directory *directory, const char *name)
@@ -82,7 +84,7 @@ static struct virtual_file *find_file(const struct virtual_directory *directory,
     for (size_t i = 0; i < directory->count; i++)
         if (strcmp(directory->names[i].text, name) == 0)
             return directory->names[i].file;
-    return NULL;
+    return nullptr;
 }
 
 static void set_name(struct virtual_directory *directory, const char *name,
@@ -90,7 +92,7 @@ static void set_name(struct virtual_directory *directory, const char *name,
 {
     struct virtual_name *entry = find(directory, name);
 
-    if (entry == NULL) {
+    if (entry == nullptr) {
         assert(directory->count < VIRTUAL_NAMES_MAX); /* has_room() has seen to it. */
         entry = &directory->names[directory->count++];
         memcpy(entry->text, name, strlen(name) + 1);
@@ -102,7 +104,7 @@ static void unset_name(struct virtual_directory *directory, const char *name)
 {
     struct virtual_name *entry = find(directory, name);
 
-    if (entry == NULL)
+    if (entry == nullptr)
         return;
     directory->count--;
     memmove(entry, entry + 1,
@@ -156,22 +158,18 @@ static bool is_of_file(const struct virtual_change *change, const void *file)
     return change->file == file && !is_of_names(change);
 }
 
-static bool is_of_directory(const struct virtual_change *change, const void *context)
+static bool is_of_directory(const struct virtual_change *change, const void *)
 {
-    (void)context;
     return is_of_names(change);
 }
 
-static bool is_any(const struct virtual_change *change, const void *context)
+static bool is_any(const struct virtual_change *, const void *)
 {
-    (void)change;
-    (void)context;
     return true;
 }
 
-static bool is_dying(const struct virtual_change *change, const void *context)
+static bool is_dying(const struct virtual_change *change, const void *)
 {
-    (void)context;
     return change->dying;
 }
 
@@ -196,7 +194,7 @@ static void forget_files(struct virtual_files *files)
 {
     struct virtual_file **place = &files->first;
 
-    while (*place != NULL) {
+    while (*place != nullptr) {
         struct virtual_file *file = *place;
 
         if (is_needed(files, file)) {
@@ -219,8 +217,8 @@ static struct virtual_change *add_change(struct virtual_files *files, enum virtu
         struct virtual_change *changes = array_reserve(files->changes, &files->change_capacity,
                                                        files->change_count + 1, sizeof(*changes));
 
-        if (changes == NULL)
-            return NULL;
+        if (changes == nullptr)
+            return nullptr;
         files->changes = changes;
     }
     change = &files->changes[files->change_count];
@@ -229,7 +227,7 @@ static struct virtual_change *add_change(struct virtual_files *files, enum virtu
     change->file = file;
     change->offset = 0;
     change->size = 0;
-    change->bytes = NULL;
+    change->bytes = nullptr;
     change->from[0] = '\0';
     change->name[0] = '\0';
     files->change_count++;
@@ -239,14 +237,14 @@ static struct virtual_change *add_change(struct virtual_files *files, enum virtu
 static struct virtual_change *add_write(struct virtual_files *files, struct virtual_file *file,
                                         uint64_t offset, const uint8_t *bytes, uint64_t size)
 {
-    struct virtual_change *change = NULL;
+    struct virtual_change *change = nullptr;
     uint8_t *copy = malloc((size_t)size);
 
-    if (copy != NULL && reserve(file, offset + size))
+    if (copy != nullptr && reserve(file, offset + size))
         change = add_change(files, VIRTUAL_CHANGE_WRITE, file);
-    if (change == NULL) {
+    if (change == nullptr) {
         free(copy);
-        return NULL;
+        return nullptr;
     }
     memcpy(copy, bytes, (size_t)size);
     change->offset = offset;
@@ -260,7 +258,7 @@ int virtual_files_write(struct virtual_files *files, struct virtual_file *file, 
 {
     if (size == 0)
         return 0;
-    if (add_write(files, file, offset, bytes, size) == NULL)
+    if (add_write(files, file, offset, bytes, size) == nullptr)
         return ENOMEM;
     put(&file->shown, offset, bytes, size);
     return 0;
@@ -269,19 +267,20 @@ int virtual_files_write(struct virtual_files *files, struct virtual_file *file, 
 void virtual_files_note_dying_write(struct virtual_files *files, struct virtual_file *file,
                                     uint64_t offset, const uint8_t *bytes, uint64_t size)
 {
-    struct virtual_change *change = size == 0 ? NULL : add_write(files, file, offset, bytes, size);
+    struct virtual_change *change =
+        size == 0 ? nullptr : add_write(files, file, offset, bytes, size);
 
-    if (change != NULL)
+    if (change != nullptr)
         change->dying = true;
 }
 
 int virtual_files_truncate(struct virtual_files *files, struct virtual_file *file, uint64_t size)
 {
-    struct virtual_change *change = NULL;
+    struct virtual_change *change = nullptr;
 
     if (reserve(file, size))
         change = add_change(files, VIRTUAL_CHANGE_TRUNCATE, file);
-    if (change == NULL)
+    if (change == nullptr)
         return ENOMEM;
     change->offset = size;
     resize(&file->shown, size);
@@ -329,7 +328,7 @@ static int change_name(struct virtual_files *files, enum virtual_change_kind kin
     if (!has_room(files, name))
         return ENOSPC;
     change = add_change(files, kind, file);
-    if (change == NULL)
+    if (change == nullptr)
         return ENOMEM;
     memcpy(change->from, from, strlen(from) + 1);
     memcpy(change->name, name, strlen(name) + 1);
@@ -344,9 +343,9 @@ int virtual_files_create(struct virtual_files *files, const char *name,
     int number;
 
     assert(strlen(name) < VIRTUAL_NAME_SIZE);
-    assert(virtual_files_find(files, name) == NULL);
+    assert(virtual_files_find(files, name) == nullptr);
     file = calloc(1, sizeof(*file));
-    if (file == NULL)
+    if (file == nullptr)
         return ENOMEM;
     number = change_name(files, VIRTUAL_CHANGE_CREATE, file, "", name);
     if (number != 0) {
@@ -362,15 +361,15 @@ int virtual_files_create(struct virtual_files *files, const char *name,
 
 int virtual_files_delete(struct virtual_files *files, const char *name)
 {
-    assert(virtual_files_find(files, name) != NULL);
-    return change_name(files, VIRTUAL_CHANGE_DELETE, NULL, "", name);
+    assert(virtual_files_find(files, name) != nullptr);
+    return change_name(files, VIRTUAL_CHANGE_DELETE, nullptr, "", name);
 }
 
 int virtual_files_rename(struct virtual_files *files, const char *from, const char *to)
 {
     struct virtual_file *file = virtual_files_find(files, from);
 
-    assert(file != NULL && strlen(to) < VIRTUAL_NAME_SIZE);
+    assert(file != nullptr && strlen(to) < VIRTUAL_NAME_SIZE);
     return change_name(files, VIRTUAL_CHANGE_RENAME, file, from, to);
 }
 
@@ -426,13 +425,13 @@ static void apply_some(struct virtual_files *files, const struct virtual_change 
 
 static bool belongs(const struct virtual_change *change, const struct virtual_file *file)
 {
-    return file == NULL ? is_of_names(change) : is_of_file(change, file);
+    return file == nullptr ? is_of_names(change) : is_of_file(change, file);
 }
 
 static void end_sync(struct virtual_files *files, const struct virtual_file *file)
 {
-    drop_changes(files, file == NULL ? is_of_directory : is_of_file, file);
-    if (file == NULL)
+    drop_changes(files, file == nullptr ? is_of_directory : is_of_file, file);
+    if (file == nullptr)
         forget_files(files);
 }
 
@@ -450,9 +449,9 @@ void virtual_files_sync_badly(struct virtual_files *files, struct virtual_file *
     uint64_t applied = 0;
     uint64_t missed = 0;
 
-    if (file == NULL) {
+    if (file == nullptr) {
         if (splitmix_happens(lots, SPLITMIX_CERTAIN / 2))
-            virtual_files_sync(files, NULL);
+            virtual_files_sync(files, nullptr);
         return;
     }
     for (size_t i = 0; i < files->change_count; i++)
@@ -532,23 +531,23 @@ static void shuffle(struct virtual_files *files, struct splitmix *lots,
 /* Shows what is durable, and nothing else is there. */
 static void show_durable(struct virtual_files *files)
 {
-    for (struct virtual_file *file = files->first; file != NULL; file = file->next) {
+    for (struct virtual_file *file = files->first; file != nullptr; file = file->next) {
         if (file->durable.size > 0)
             memmove(file->shown.bytes, file->durable.bytes, (size_t)file->durable.size);
         file->shown.size = file->durable.size;
         file->forsaken = false;
     }
     files->shown = files->durable;
-    drop_changes(files, is_any, NULL);
+    drop_changes(files, is_any, nullptr);
 }
 
 void virtual_files_restart(struct virtual_files *files, enum virtual_damage damage,
                            struct splitmix *lots, struct virtual_disk_stats *stats)
 {
-    for (const struct virtual_file *file = files->first; file != NULL; file = file->next)
+    for (const struct virtual_file *file = files->first; file != nullptr; file = file->next)
         assert(file->opened == 0);
     if (damage != VIRTUAL_DAMAGE_TORN)
-        drop_changes(files, is_dying, NULL);
+        drop_changes(files, is_dying, nullptr);
     switch (damage) {
     case VIRTUAL_DAMAGE_NONE:
         forget_files(files); /* What was not synced is still shown, and still not synced. */
@@ -573,9 +572,9 @@ void virtual_files_restart(struct virtual_files *files, enum virtual_damage dama
 
 void virtual_files_clear(struct virtual_files *files)
 {
-    drop_changes(files, is_any, NULL);
+    drop_changes(files, is_any, nullptr);
     free(files->changes);
-    while (files->first != NULL) {
+    while (files->first != nullptr) {
         struct virtual_file *file = files->first;
 
         files->first = file->next;
@@ -617,7 +616,7 @@ bool virtual_files_put(struct virtual_files *files, const char *name, const uint
 
     if (virtual_files_create(files, name, &file) != 0)
         return false;
-    virtual_files_sync(files, NULL);
+    virtual_files_sync(files, nullptr);
     if (virtual_files_write(files, file, 0, bytes, size) != 0)
         return false;
     virtual_files_sync(files, file);
@@ -630,7 +629,7 @@ uint64_t virtual_files_used(const struct virtual_files *files)
 
     for (size_t i = 0; i < files->shown.count; i++)
         used += files->shown.names[i].file->shown.size;
-    for (const struct virtual_file *file = files->first; file != NULL; file = file->next) {
+    for (const struct virtual_file *file = files->first; file != nullptr; file = file->next) {
         bool named = false;
 
         for (size_t i = 0; i < files->shown.count; i++)
@@ -654,12 +653,12 @@ static bool is_name_unsynced(const struct virtual_files *files, const char *name
     const struct virtual_file *shown = find_file(&files->shown, name);
 
     return shown != find_file(&files->durable, name) ||
-           (shown != NULL && is_unsynced(files, shown));
+           (shown != nullptr && is_unsynced(files, shown));
 }
 
 bool virtual_files_are_unsynced(const struct virtual_files *files, const char *name)
 {
-    if (name != NULL)
+    if (name != nullptr)
         return is_name_unsynced(files, name);
     for (size_t i = 0; i < files->shown.count; i++)
         if (is_name_unsynced(files, files->shown.names[i].text))

@@ -11,15 +11,13 @@
 #include "gossip/base/splitmix.h"
 #include "store/virtual/virtual_disk.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-enum {
-    VIRTUAL_NAME_SIZE = 64,   /* With its NUL. */
-    VIRTUAL_NAMES_MAX = 32,   /* Files in a directory. */
-    VIRTUAL_SECTOR_SIZE = 512 /* What a disk writes whole or not at all, if it is a good one. */
-};
+constexpr int VIRTUAL_NAME_SIZE = 64; /* With its NUL. */
+constexpr int VIRTUAL_NAMES_MAX = 32; /* Files in a directory. */
+/* What a disk writes whole or not at all, if it is a good one. */
+constexpr int VIRTUAL_SECTOR_SIZE = 512;
 
 struct virtual_content {
     uint8_t *bytes;

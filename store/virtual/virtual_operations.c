@@ -63,7 +63,7 @@ int virtual_open(struct virtual_disk *disk, const char *name, bool may_create,
     if (disk->crashed)
         return EIO;
     file = virtual_files_find(&disk->files, name);
-    if (file == NULL) {
+    if (file == nullptr) {
         if (!may_create)
             return ENOENT;
         if (begin(disk, VIRTUAL_CREATE) != GOES_ON)
@@ -146,20 +146,20 @@ int virtual_truncate(struct virtual_disk *disk, struct virtual_file *file, uint6
 
 int virtual_sync(struct virtual_disk *disk, struct virtual_file *file)
 {
-    assert(file != NULL);
+    assert(file != nullptr);
     return sync_one(disk, file);
 }
 
 int virtual_sync_directory(struct virtual_disk *disk)
 {
-    return sync_one(disk, NULL);
+    return sync_one(disk, nullptr);
 }
 
 int virtual_delete(struct virtual_disk *disk, const char *name)
 {
     if (disk->crashed)
         return EIO;
-    if (virtual_files_find(&disk->files, name) == NULL)
+    if (virtual_files_find(&disk->files, name) == nullptr)
         return ENOENT;
     if (begin(disk, VIRTUAL_DELETE) != GOES_ON)
         return EIO;
@@ -174,8 +174,8 @@ int virtual_exists(const struct virtual_disk *disk, const char *name, bool *ret_
     if (disk->crashed)
         return EIO;
     file = virtual_files_find(&disk->files, name);
-    *ret_exists = file != NULL;
-    *ret_size = file == NULL ? 0 : file->shown.size;
+    *ret_exists = file != nullptr;
+    *ret_size = file == nullptr ? 0 : file->shown.size;
     return 0;
 }
 
@@ -208,7 +208,7 @@ static int table_resolve(struct file_system *system, const char *path, char **re
     if (number != 0)
         return explained(number, explanation, path, "open it");
     copy = strdup(path);
-    if (copy == NULL)
+    if (copy == nullptr)
         return GOSSIP_ERR_NOMEM;
     *ret_path = copy;
     return GOSSIP_OK;
@@ -231,7 +231,7 @@ static int table_make(struct file_system *system, const char *path, struct expla
     struct virtual_file *file;
     int number;
 
-    if (!disk->crashed && virtual_files_find(&disk->files, path) != NULL)
+    if (!disk->crashed && virtual_files_find(&disk->files, path) != nullptr)
         return explained(EEXIST, explanation, path, "make it");
     number = virtual_open(disk, path, true, &file);
     if (number == 0)
@@ -253,7 +253,7 @@ static int table_rename(struct file_system *system, const char *from, const char
     struct virtual_disk *disk = disk_of(system);
     int number;
 
-    if (!disk->crashed && virtual_files_find(&disk->files, from) == NULL)
+    if (!disk->crashed && virtual_files_find(&disk->files, from) == nullptr)
         return explained(ENOENT, explanation, from, "rename it");
     if (begin(disk, VIRTUAL_RENAME) == GOES_ON)
         number = virtual_files_rename(&disk->files, from, to);
@@ -274,9 +274,9 @@ static int table_identify(struct file_system *system, const char *path,
 {
     struct virtual_disk *disk = disk_of(system);
     const struct virtual_file *file = virtual_files_find(&disk->files, path);
-    struct file_identity identity = {0};
+    struct file_identity identity = {};
 
-    if (disk->crashed || file == NULL)
+    if (disk->crashed || file == nullptr)
         return explained(disk->crashed ? EIO : ENOENT, explanation, path, "look at it");
     identity.inode = file->inode;
     identity.birth_ns = (int64_t)(disk->seed + 1);
@@ -339,7 +339,7 @@ static int table_replace(struct file_system *system, const char *path, const uin
     int number;
     int error;
 
-    if (temporary == NULL)
+    if (temporary == nullptr)
         return GOSSIP_ERR_NOMEM;
     number = write_file(disk, temporary, bytes, size, true);
     error = explained(number, explanation, temporary, "write it");
@@ -373,12 +373,11 @@ static int table_allocate(struct file_system *system, const char *path, uint64_t
     return explained(number, explanation, path, "hold room back in it");
 }
 
-static uint64_t table_available(struct file_system *system, const char *path)
+static uint64_t table_available(struct file_system *system, const char *)
 {
     const struct virtual_disk *disk = disk_of(system);
     uint64_t used = disk->room == UINT64_MAX ? 0 : virtual_files_used(&disk->files);
 
-    (void)path;
     return disk->room > used ? disk->room - used : 0;
 }
 

@@ -9,7 +9,7 @@
 #include "store/virtual/virtual_files.h"
 #include "store/virtual/virtual_vfs.h"
 
-enum { VIRTUAL_LOCKS_MAX = 8 };
+constexpr int VIRTUAL_LOCKS_MAX = 8;
 
 /* Which operations of a kind fail. */
 struct virtual_failure {

@@ -11,11 +11,9 @@
 #include "gossip/gossip.h"
 #include "store/virtual/virtual_operations.h"
 
-enum {
-    /* What SQLite's VFS for unix tells, so that SQLite does here what it does there. */
-    SECTOR_SIZE = 4096,
-    CHARACTERISTICS = SQLITE_IOCAP_POWERSAFE_OVERWRITE,
-};
+/* What SQLite's VFS for unix tells, so that SQLite does here what it does there. */
+constexpr int SECTOR_SIZE = 4096;
+constexpr int CHARACTERISTICS = SQLITE_IOCAP_POWERSAFE_OVERWRITE;
 
 /* 1970, as SQLite counts: milliseconds since noon in Greenwich on November 24, 4714 B.C. */
 static const sqlite3_int64 EPOCH_MS = INT64_C(210866760000000);
@@ -65,7 +63,7 @@ static int file_close(sqlite3_file *base)
     virtual_close(file->vfs->disk, file->file);
     if (file->delete_on_close) /* A file that nobody else knows of: that it stays does no harm. */
         virtual_delete(file->vfs->disk, file->name);
-    file->base.pMethods = NULL;
+    file->base.pMethods = nullptr;
     return SQLITE_OK;
 }
 
@@ -103,12 +101,11 @@ static int file_truncate(sqlite3_file *base, sqlite3_int64 size)
                 SQLITE_IOERR_TRUNCATE);
 }
 
-[[nodiscard]] static int file_sync(sqlite3_file *base, int flags)
+[[nodiscard]] static int file_sync(sqlite3_file *base, int)
 {
     struct open_file *file = (struct open_file *)base;
     int code = told(file->vfs, virtual_sync(file->vfs->disk, file->file), SQLITE_IOERR_FSYNC);
 
-    (void)flags;
     /* As on unix: once, and whether it succeeds is not asked. */
     if (code == SQLITE_OK && file->sync_directory) {
         (void)virtual_sync_directory(file->vfs->disk);
@@ -168,24 +165,21 @@ static int file_check_reserved_lock(sqlite3_file *base, int *ret_locked)
     return SQLITE_OK;
 }
 
-static int file_control(sqlite3_file *base, int operation, void *argument)
+static int file_control(sqlite3_file *, int operation, void *argument)
 {
-    (void)base;
     if (operation != SQLITE_FCNTL_MMAP_SIZE)
         return SQLITE_NOTFOUND;
     *(sqlite3_int64 *)argument = 0; /* Nothing is mapped. */
     return SQLITE_OK;
 }
 
-static int file_sector_size(sqlite3_file *base)
+static int file_sector_size(sqlite3_file *)
 {
-    (void)base;
     return SECTOR_SIZE;
 }
 
-static int file_characteristics(sqlite3_file *base)
+static int file_characteristics(sqlite3_file *)
 {
-    (void)base;
     return CHARACTERISTICS;
 }
 
@@ -215,15 +209,15 @@ static struct virtual_vfs *vfs_of(sqlite3_vfs *base)
 static int vfs_open(sqlite3_vfs *base, sqlite3_filename name, sqlite3_file *base_file, int flags,
                     int *ret_flags)
 {
-    enum { JOURNALS = SQLITE_OPEN_MAIN_JOURNAL | SQLITE_OPEN_SUPER_JOURNAL | SQLITE_OPEN_WAL };
+    constexpr int JOURNALS = SQLITE_OPEN_MAIN_JOURNAL | SQLITE_OPEN_SUPER_JOURNAL | SQLITE_OPEN_WAL;
     struct virtual_vfs *vfs = vfs_of(base);
     struct open_file *file = (struct open_file *)base_file;
     bool may_create = (flags & SQLITE_OPEN_CREATE) != 0;
     int number;
 
-    file->base.pMethods = NULL;
+    file->base.pMethods = nullptr;
     /* Files without a name are for what does not fit into memory; the store keeps that there. */
-    if (name == NULL || strlen(name) >= VIRTUAL_NAME_SIZE)
+    if (name == nullptr || strlen(name) >= VIRTUAL_NAME_SIZE)
         return told(vfs, ENAMETOOLONG, SQLITE_CANTOPEN);
     number = virtual_open(vfs->disk, name, may_create, &file->file);
     if (number != 0)
@@ -236,7 +230,7 @@ static int vfs_open(sqlite3_vfs *base, sqlite3_filename name, sqlite3_file *base
     file->delete_on_close = (flags & SQLITE_OPEN_DELETEONCLOSE) != 0;
     memcpy(file->name, name, strlen(name) + 1);
     file->base.pMethods = &file_methods;
-    if (ret_flags != NULL)
+    if (ret_flags != nullptr)
         *ret_flags = flags;
     return SQLITE_OK;
 }
@@ -276,10 +270,8 @@ static int vfs_full_pathname(sqlite3_vfs *base, const char *name, int size, char
     return SQLITE_OK;
 }
 
-static int vfs_last_error(sqlite3_vfs *base, int size, char *ret_text)
+static int vfs_last_error(sqlite3_vfs *base, int, char *)
 {
-    (void)size;
-    (void)ret_text;
     return vfs_of(base)->last_error;
 }
 
@@ -287,17 +279,15 @@ static int vfs_last_error(sqlite3_vfs *base, int size, char *ret_text)
 
 static struct splitmix lots; /* SQLite's random numbers are the process's, and so is this. */
 
-static int draw_bytes(sqlite3_vfs *base, int size, char *ret_bytes)
+static int draw_bytes(sqlite3_vfs *, int size, char *ret_bytes)
 {
-    (void)base;
     for (int i = 0; i < size; i++)
         ret_bytes[i] = (char)(splitmix_next(&lots) >> 56);
     return size;
 }
 
-static int sleep_not(sqlite3_vfs *base, int microseconds)
+static int sleep_not(sqlite3_vfs *, int microseconds)
 {
-    (void)base;
     return microseconds;
 }
 
@@ -314,7 +304,7 @@ static int tell_ms(sqlite3_vfs *base, sqlite3_int64 *ret_ms)
 static int initialise_sqlite(void)
 {
     sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
-    sqlite3_config(SQLITE_CONFIG_PAGECACHE, NULL, 0, 0);
+    sqlite3_config(SQLITE_CONFIG_PAGECACHE, nullptr, 0, 0);
     return sqlite3_initialize();
 }
 
@@ -326,11 +316,11 @@ void virtual_disk_install(uint64_t seed)
     int code = initialise_sqlite();
 
     assert(code == SQLITE_OK);
-    if (sqlite3_vfs_find(NULL) != &drawing)
-        replaced = sqlite3_vfs_find(NULL);
-    if (drawing.zName == NULL) {
+    if (sqlite3_vfs_find(nullptr) != &drawing)
+        replaced = sqlite3_vfs_find(nullptr);
+    if (drawing.zName == nullptr) {
         drawing = *replaced;
-        drawing.pNext = NULL;
+        drawing.pNext = nullptr;
         drawing.zName = "gossip-drawing";
         drawing.xRandomness = draw_bytes;
     }
@@ -338,15 +328,15 @@ void virtual_disk_install(uint64_t seed)
     code = sqlite3_vfs_register(&drawing, 1);
     assert(code == SQLITE_OK);
     lots.state = seed;
-    sqlite3_randomness(0, NULL);
+    sqlite3_randomness(0, nullptr);
 }
 
 void virtual_disk_uninstall(void)
 {
-    if (sqlite3_vfs_find(NULL) == &drawing)
+    if (sqlite3_vfs_find(nullptr) == &drawing)
         sqlite3_vfs_register(replaced, 1);
     sqlite3_vfs_unregister(&drawing);
-    sqlite3_randomness(0, NULL);
+    sqlite3_randomness(0, nullptr);
 }
 
 struct virtual_vfs *virtual_vfs_create(struct virtual_disk *disk, struct gossip_time *time)
@@ -354,8 +344,8 @@ struct virtual_vfs *virtual_vfs_create(struct virtual_disk *disk, struct gossip_
     static uint64_t number; /* So that each has a name of its own; nothing else depends on it. */
     struct virtual_vfs *vfs = calloc(1, sizeof(*vfs));
 
-    if (vfs == NULL)
-        return NULL;
+    if (vfs == nullptr)
+        return nullptr;
     snprintf(vfs->name, sizeof(vfs->name), "gossip-disk-%" PRIu64, ++number);
     vfs->disk = disk;
     vfs->time = time;
@@ -377,14 +367,14 @@ struct virtual_vfs *virtual_vfs_create(struct virtual_disk *disk, struct gossip_
     };
     if (initialise_sqlite() != SQLITE_OK || sqlite3_vfs_register(&vfs->base, 0) != SQLITE_OK) {
         free(vfs);
-        return NULL;
+        return nullptr;
     }
     return vfs;
 }
 
 void virtual_vfs_destroy(struct virtual_vfs *vfs)
 {
-    if (vfs == NULL)
+    if (vfs == nullptr)
         return;
     sqlite3_vfs_unregister(&vfs->base);
     free(vfs);
@@ -399,12 +389,12 @@ const char *virtual_vfs_open_file(const struct virtual_vfs *vfs)
 {
     const struct open_file *first = vfs->files;
 
-    while (first != NULL && first->next != NULL)
+    while (first != nullptr && first->next != nullptr)
         first = first->next; /* A database is opened before its journal. */
-    return first == NULL ? NULL : first->name + strlen(vfs->prefix);
+    return first == nullptr ? nullptr : first->name + strlen(vfs->prefix);
 }
 
 void virtual_vfs_abandon(struct virtual_vfs *vfs)
 {
-    vfs->time = NULL;
+    vfs->time = nullptr;
 }

@@ -56,7 +56,7 @@ int gossip_logging_open(struct gossip_store *inner, gossip_store_log *log, void 
 {
     struct logging_store *store = malloc(sizeof(*store));
 
-    if (store == NULL)
+    if (store == nullptr)
         return GOSSIP_ERR_NOMEM;
     wrapper_start(&store->wrapper, inner, around);
     store->log = log;

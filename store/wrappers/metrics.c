@@ -52,7 +52,7 @@ int gossip_metrics_open(struct gossip_store *inner, gossip_store_clock *clock, v
 {
     struct metrics_store *store = calloc(1, sizeof(*store));
 
-    if (store == NULL)
+    if (store == nullptr)
         return GOSSIP_ERR_NOMEM;
     wrapper_start(&store->wrapper, inner, around);
     store->clock = clock;

@@ -7,7 +7,8 @@
 #include "gossip/base/options.h"
 #include "store/wrappers/wrapper.h"
 
-enum { ATTEMPTS_MAX = 100, BACKOFF_MAX_MS = 60000 };
+constexpr int ATTEMPTS_MAX = 100;
+constexpr int BACKOFF_MAX_MS = 60000;
 
 struct retry_store {
     struct wrapper wrapper;
@@ -47,10 +48,10 @@ int gossip_retry_open(struct gossip_store *inner, const struct gossip_retry_opti
 
     if (!options_read(&options, sizeof(options), sizeof(options), given) || options.attempts < 1 ||
         options.attempts > ATTEMPTS_MAX || options.backoff_ms > BACKOFF_MAX_MS ||
-        options.wait == NULL)
+        options.wait == nullptr)
         return GOSSIP_ERR_INVALID;
     store = malloc(sizeof(*store));
-    if (store == NULL)
+    if (store == nullptr)
         return GOSSIP_ERR_NOMEM;
     wrapper_start(&store->wrapper, inner, around);
     store->options = options;

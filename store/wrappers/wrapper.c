@@ -31,8 +31,8 @@ static uint64_t bytes_of(const struct gossip_record *record)
 {
     switch (record->kind) {
     case GOSSIP_RECORD_META:
-        return (record->as.meta.name == NULL ? 0 : strlen(record->as.meta.name)) +
-               (record->as.meta.bytes == NULL ? 8 : record->as.meta.size);
+        return (record->as.meta.name == nullptr ? 0 : strlen(record->as.meta.name)) +
+               (record->as.meta.bytes == nullptr ? 8 : record->as.meta.size);
     case GOSSIP_RECORD_AUTHOR:
         return 4 + GOSSIP_ID_SIZE + GOSSIP_KEY_SIZE + GOSSIP_EPOCH_SIZE + 5 * 8 +
                2 * GOSSIP_HASH_SIZE;
@@ -40,9 +40,9 @@ static uint64_t bytes_of(const struct gossip_record *record)
         return 4 + 8 + 4;
     case GOSSIP_RECORD_EVENT:
         return 8 + 4 + 8 + GOSSIP_HASH_SIZE + record->as.event.body_size +
-               (record->as.event.seal == NULL ? 0 : GOSSIP_SIGNATURE_SIZE) +
-               (record->as.event.context == NULL ? 0 : record->as.event.context_size) +
-               (record->as.event.once == NULL ? 0 : GOSSIP_ONCE_HASH_SIZE);
+               (record->as.event.seal == nullptr ? 0 : GOSSIP_SIGNATURE_SIZE) +
+               (record->as.event.context == nullptr ? 0 : record->as.event.context_size) +
+               (record->as.event.once == nullptr ? 0 : GOSSIP_ONCE_HASH_SIZE);
     case GOSSIP_RECORD_SIGNED:
         return 1 + GOSSIP_HASH_SIZE + record->as.signed_record.size;
     case GOSSIP_RECORD_PEER:

@@ -11,7 +11,10 @@
 #include "tests/benchmarks/node.h"
 #include "tests/campaign/site.h"
 
-enum { SKIPPED_MS = 10000, WRITING_MS = 30000, MEGABYTE = 1000000, COUNTS = 3 };
+constexpr int SKIPPED_MS = 10000;
+constexpr int WRITING_MS = 30000;
+constexpr int MEGABYTE = 1000000;
+constexpr int COUNTS = 3;
 
 static const struct virtual_access none;
 static const struct virtual_access megabit = {
@@ -114,7 +117,7 @@ int main(int argc, char **argv)
         else
             snprintf(name, sizeof(name), "writer, %s, %zu B, %u %%, %u nodes", row->link, row->size,
                      row->percent, nodes);
-        if (regexec(&pattern, name, 0, NULL, 0) == 0)
+        if (regexec(&pattern, name, 0, nullptr, 0) == 0)
             measure(row, name, nodes, seed);
     }
     regfree(&pattern);

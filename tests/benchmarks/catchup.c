@@ -13,7 +13,8 @@
 
 #include "tests/benchmarks/node.h"
 
-enum { IN_FLIGHT = 256, PATIENCE_SECONDS = 300 };
+constexpr int IN_FLIGHT = 256;
+constexpr int PATIENCE_SECONDS = 300;
 
 /* What the new node is told. */
 struct start {
@@ -94,7 +95,7 @@ static void add_author(struct node *server, const struct gossip_cluster *cluster
     struct gossip_identity *identity = make_identity(cluster, plan.name);
     struct gossip_archive read;
     struct gossip_imported imported;
-    struct archive archive = {0};
+    struct archive archive = {};
     struct node writer;
 
     plan.identity = identity;

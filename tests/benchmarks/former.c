@@ -16,12 +16,12 @@ int main(int argc, char **argv)
     char text[GOSSIP_IDENTITY_TEXT_MAX];
     struct gossip_cluster *cluster;
 
-    if (argc != 2 ||
-        gossip_cluster_from_text(text, fread(text, 1, sizeof(text), stdin), &cluster, NULL) < 0) {
+    if (argc != 2 || gossip_cluster_from_text(text, fread(text, 1, sizeof(text), stdin), &cluster,
+                                              nullptr) < 0) {
         fputs("usage: benchmark_former COUNT <cluster.key >archive\n", stderr);
         return 2;
     }
-    former_write(cluster, strtoul(argv[1], NULL, 10), put, stdout);
+    former_write(cluster, strtoul(argv[1], nullptr, 10), put, stdout);
     gossip_cluster_destroy(cluster);
     return fflush(stdout) != 0;
 }

@@ -9,20 +9,15 @@
 #include "cmd/sim/world/world.h"
 #include "tests/benchmarks/node.h"
 
-enum {
-    SETTLING_MS = 600000,
-    HOUR_MS = 3600000,
-    HOUR_SECONDS = 3600,
-    HEADERS_SIZE = 28, /* Of IPv4 and UDP. */
-};
+constexpr int SETTLING_MS = 600000;
+constexpr int HOUR_MS = 3600000;
+constexpr int HOUR_SECONDS = 3600;
+constexpr int HEADERS_SIZE = 28; /* Of IPv4 and UDP. */
 
-static bool count_bytes(void *context, unsigned from, unsigned to,
-                        const struct gossip_datagram *datagram)
+static bool count_bytes(void *context, unsigned, unsigned, const struct gossip_datagram *datagram)
 {
     uint64_t *bytes = context;
 
-    (void)from;
-    (void)to;
     *bytes += datagram->size + HEADERS_SIZE;
     return false;
 }

@@ -41,8 +41,13 @@
 #include "gossip/base/hex.h"
 #include "gossip/base/splitmix.h"
 
-enum { LETTERS = 65536, CLIENTS_MAX = 256, PUTS_MAX = 1000, PATIENCE_S = 30, SETTLE_US = 200000 };
-enum { FOLLOWERS = 100, PROBE_US = 2000 };
+constexpr int LETTERS = 65536;
+constexpr int CLIENTS_MAX = 256;
+constexpr int PUTS_MAX = 1000;
+constexpr int PATIENCE_S = 30;
+constexpr int SETTLE_US = 200000;
+constexpr int FOLLOWERS = 100;
+constexpr int PROBE_US = 2000;
 
 struct client {
     struct link link;
@@ -99,10 +104,10 @@ static void make_pair(const struct load *load, char prefix, uint64_t number, str
 
 static void flush(struct link *link)
 {
-    need(!link->out.failed, "no memory", NULL);
+    need(!link->out.failed, "no memory", nullptr);
     need(link->out.size == 0 || send(link->descriptor, link->out.data, link->out.size,
                                      MSG_NOSIGNAL) == (ssize_t)link->out.size,
-         "cannot send", NULL);
+         "cannot send", nullptr);
     link->out.size = 0;
 }
 
@@ -115,16 +120,16 @@ static void receive(struct link *link)
     if (link->at == link->in.size)
         link->at = link->in.size = 0;
     text_add_bytes(&link->in, block, (size_t)size);
-    need(!link->in.failed, "no memory", NULL);
+    need(!link->in.failed, "no memory", nullptr);
 }
 
 static void dial(const struct load *load, const char *address, unsigned number, struct link *link)
 {
     struct sockaddr_un local = {.sun_family = AF_UNIX};
     struct sockaddr_in port = {.sin_family = AF_INET,
-                               .sin_port = htons((uint16_t)strtoul(address, NULL, 10)),
+                               .sin_port = htons((uint16_t)strtoul(address, nullptr, 10)),
                                .sin_addr = {htonl(INADDR_LOOPBACK)}};
-    bool is_local = strchr(address, '/') != NULL;
+    bool is_local = strchr(address, '/') != nullptr;
 
     *link = (struct link){.descriptor = socket(is_local ? AF_UNIX : AF_INET, SOCK_STREAM, 0),
                           .id = (unsigned)getpid() * CLIENTS_MAX + number,
@@ -137,7 +142,7 @@ static void dial(const struct load *load, const char *address, unsigned number, 
                                      sizeof(int)) == 0) &&
              connect(link->descriptor, is_local ? (void *)&local : (void *)&port,
                      is_local ? sizeof(local) : sizeof(port)) == 0,
-         "cannot connect", NULL);
+         "cannot connect", nullptr);
     if (load->protocol->greet)
         load->protocol->greet(link);
     flush(link);
@@ -155,7 +160,7 @@ static void note_time(struct load *load, double began)
 {
     load->times =
         array_reserve(load->times, &load->time_capacity, load->time_count + 1, sizeof(double));
-    need(load->times != NULL, "no memory", NULL);
+    need(load->times != nullptr, "no memory", nullptr);
     load->times[load->time_count++] = now() - began;
 }
 
@@ -219,7 +224,7 @@ static double run_clients(struct load *load, const char *address, size_t count, 
         dial(load, address, (unsigned)i, &clients[i].link);
         need(epoll_ctl(epoll, EPOLL_CTL_ADD, clients[i].link.descriptor,
                        &(struct epoll_event){.events = EPOLLIN, .data.ptr = &clients[i]}) == 0,
-             "cannot watch a connection", NULL);
+             "cannot watch a connection", nullptr);
     }
     usleep(SETTLE_US / 4);
     began = now();
@@ -229,7 +234,7 @@ static double run_clients(struct load *load, const char *address, size_t count, 
     while (open > 0) {
         int ready = epoll_wait(epoll, events, CLIENTS_MAX, PATIENCE_S * 1000);
 
-        need(ready != 0, "no answer comes", NULL);
+        need(ready != 0, "no answer comes", nullptr);
         for (int i = 0; i < ready; i++) {
             struct client *client = events[i].data.ptr;
 
@@ -251,7 +256,7 @@ static double run_clients(struct load *load, const char *address, size_t count, 
 
 static double run_watch(struct load *load, const char *address, const char *watched, double pause)
 {
-    struct client writer = {.value = NULL};
+    struct client writer = {.value = nullptr};
     struct link watcher;
     double began;
 
@@ -305,7 +310,7 @@ static uint64_t count_keys(const struct load *load, struct client *follower)
     if (answer->size < KEY_SIZE)
         return 0;
     end = answer->data + answer->size - (KEY_SIZE - 1);
-    for (const char *at = answer->data; (at = memchr(at + 1, '/', (size_t)(end - at))) != NULL;)
+    for (const char *at = answer->data; (at = memchr(at + 1, '/', (size_t)(end - at))) != nullptr;)
         count += at[-1] == 'w' && strspn(at + 1, "0123456789abcdef") >= KEY_SIZE - 2;
     memmove(answer->data, end, KEY_SIZE);
     answer->size = KEY_SIZE - 1;
@@ -315,22 +320,22 @@ static uint64_t count_keys(const struct load *load, struct client *follower)
 static void follow(const struct load *load, struct client followers[FOLLOWERS])
 {
     struct epoll_event events[FOLLOWERS];
-    uint64_t counts[FOLLOWERS] = {0};
+    uint64_t counts[FOLLOWERS] = {};
     int epoll = epoll_create1(0);
 
     for (uint32_t i = 0; i < FOLLOWERS; i++)
         need(epoll_ctl(epoll, EPOLL_CTL_ADD, followers[i].link.descriptor,
                        &(struct epoll_event){.events = EPOLLIN, .data.u32 = i}) == 0,
-             "cannot watch a connection", NULL);
+             "cannot watch a connection", nullptr);
     for (uint64_t total = 0; total < FOLLOWERS * load->count;) {
         int ready = epoll_wait(epoll, events, FOLLOWERS, PATIENCE_S * 1000);
 
-        need(ready != 0, "a stream lacks keys", NULL);
+        need(ready != 0, "a stream lacks keys", nullptr);
         for (int i = 0; i < ready; i++) {
             uint64_t count = count_keys(load, &followers[events[i].data.u32]);
 
             counts[events[i].data.u32] += count;
-            need(counts[events[i].data.u32] <= load->count, "a stream has too many keys", NULL);
+            need(counts[events[i].data.u32] <= load->count, "a stream has too many keys", nullptr);
             total += count;
         }
     }
@@ -344,7 +349,7 @@ static double run_followed(struct load *load, const char *address, size_t client
     pid_t reader;
     int status;
 
-    need(load->protocol->watch_events != NULL, "this system has no such request", NULL);
+    need(load->protocol->watch_events != nullptr, "this system has no such request", nullptr);
     load->is_copied = true;
     load->prefix = strncmp(work, "to-", 3) == 0 ? 'w' : 'k';
     for (unsigned i = 0; i < FOLLOWERS; i++) {
@@ -358,7 +363,7 @@ static double run_followed(struct load *load, const char *address, size_t client
         while (load->protocol->greet && followers[i].link.answer.size == 0);
     }
     reader = fork();
-    need(reader >= 0, "cannot start a process", NULL);
+    need(reader >= 0, "cannot start a process", nullptr);
     if (reader == 0) {
         if (load->prefix == 'w')
             follow(load, followers);
@@ -366,7 +371,7 @@ static double run_followed(struct load *load, const char *address, size_t client
     }
     seconds = run_clients(load, address, clients, 0);
     seconds -= now();
-    need(waitpid(reader, &status, 0) == reader && status == 0, "the streams have failed", NULL);
+    need(waitpid(reader, &status, 0) == reader && status == 0, "the streams have failed", nullptr);
     seconds += now();
     for (unsigned i = 0; i < FOLLOWERS; i++)
         hang_up(&followers[i].link);
@@ -404,7 +409,7 @@ static double run_probe(struct load *load, const char *address)
 /* Keeps only a byte of the answer, so that the client's memory is not measured. */
 static double run_list(struct load *load, const char *address, bool is_sorted)
 {
-    struct client reader = {.value = NULL};
+    struct client reader = {.value = nullptr};
     struct link *link = &reader.link;
     size_t size = 0;
 
@@ -419,7 +424,7 @@ static double run_list(struct load *load, const char *address, bool is_sorted)
     }
     note_time(load, reader.began);
     need(size + link->answer.size > load->count * (KEY_SIZE + VALUE_SIZE), "values are missing",
-         NULL);
+         nullptr);
     load->sent = load->count;
     hang_up(link);
     return load->times[0];
@@ -434,14 +439,14 @@ int main(int argc, char **argv)
 {
     static const char letters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
     static struct load load = {.prefix = 'k', .lots = {1}};
-    size_t clients = argc > 7 ? strtoul(argv[4], NULL, 10) : 0;
-    double seconds = argc > 7 ? strtod(argv[7], NULL) / 1000 : 0;
+    size_t clients = argc > 7 ? strtoul(argv[4], nullptr, 10) : 0;
+    double seconds = argc > 7 ? strtod(argv[7], nullptr) / 1000 : 0;
     bool lists = argc > 7 && (strcmp(argv[3], "list") == 0 || strcmp(argv[3], "sorted") == 0);
 
-    load.protocol = argc > 7 ? protocol_find(argv[1]) : NULL;
+    load.protocol = argc > 7 ? protocol_find(argv[1]) : nullptr;
     need(load.protocol && clients > 0 && clients <= CLIENTS_MAX &&
              argc == (strcmp(argv[3], "watch") == 0 ? 9 : 8),
-         "the head of tests/benchmarks/load.c says how to call this", NULL);
+         "the head of tests/benchmarks/load.c says how to call this", nullptr);
     load.reads = strncmp(argv[3], "get", 3) == 0;
     load.overwrites = strcmp(argv[3], "overwrite") == 0;
     load.is_copied = load.overwrites || strcmp(argv[3], "copied") == 0;
@@ -449,11 +454,11 @@ int main(int argc, char **argv)
         strcmp(argv[3], "fill") == 0 || strcmp(argv[3], "gets") == 0 ? load.protocol->puts_max : 1;
     need((load.protocol->list || !lists) &&
              (load.protocol->get_many || strcmp(argv[3], "gets") != 0),
-         "this system has no such request", NULL);
-    load.first = strtoull(argv[5], NULL, 10);
-    load.count = strtoull(argv[6], NULL, 10);
+         "this system has no such request", nullptr);
+    load.first = strtoull(argv[5], nullptr, 10);
+    load.count = strtoull(argv[6], nullptr, 10);
     need(load.count > 0 && (seconds > 0 || !(load.reads || load.overwrites)),
-         "there must be keys, and an end", NULL);
+         "there must be keys, and an end", nullptr);
     for (size_t i = 0; i < sizeof(load.letters); i++)
         load.letters[i] = letters[splitmix_below(&load.lots, sizeof(letters) - 1)];
     /* Otherwise a warm-up asks for the very keys that are measured next. */
@@ -463,7 +468,7 @@ int main(int argc, char **argv)
               : strcmp(argv[3], "probe") == 0 ? run_probe(&load, argv[2])
               : strchr(argv[3], '-')          ? run_followed(&load, argv[2], clients, argv[3])
                                               : run_clients(&load, argv[2], clients, seconds);
-    need(load.time_count > 0, "no request was answered", NULL);
+    need(load.time_count > 0, "no request was answered", nullptr);
     qsort(load.times, load.time_count, sizeof(*load.times), by_size);
     printf("{\"count\":%" PRIu64
            ",\"per_second\":%.1f,\"p50_ms\":%.4f,\"p99_ms\":%.4f,\"max_ms\":%.4f}\n",

@@ -7,7 +7,8 @@
 
 #include "cmd/base/text.h"
 
-enum { KEY_SIZE = 16, VALUE_SIZE = 200 };
+constexpr int KEY_SIZE = 16;
+constexpr int VALUE_SIZE = 200;
 
 /* A connection with one request at a time. */
 struct link {

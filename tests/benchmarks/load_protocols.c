@@ -89,9 +89,9 @@ static bool parse_chunks(struct link *link)
 static bool gossip_parse(struct link *link)
 {
     const char *head = link->in.data + link->at;
-    const char *body = link->is_chunked ? NULL : strstr(head, "\r\n\r\n");
-    const char *length = body ? strstr(head, "Content-Length: ") : NULL;
-    size_t size = length ? strtoul(length + strlen("Content-Length: "), NULL, 10) : 0;
+    const char *body = link->is_chunked ? nullptr : strstr(head, "\r\n\r\n");
+    const char *length = body ? strstr(head, "Content-Length: ") : nullptr;
+    size_t size = length ? strtoul(length + strlen("Content-Length: "), nullptr, 10) : 0;
 
     if (body && !length)
         take(link, body, 0, body + 4);
@@ -106,8 +106,18 @@ static bool gossip_parse(struct link *link)
 
 /* ---- etcd: gRPC, with as much of HTTP/2 as a client needs that never reads a header. ---- */
 
-enum { DATA = 0, HEADERS = 1, RESET = 3, SETTINGS = 4, PING = 6, GO_AWAY = 7, WINDOW = 8 };
-enum { END_STREAM = 1, ACK = 1, END_HEADERS = 4, FRAME_HEAD = 9, WINDOW_SIZE = 1 << 30 };
+constexpr int DATA = 0;
+constexpr int HEADERS = 1;
+constexpr int RESET = 3;
+constexpr int SETTINGS = 4;
+constexpr int PING = 6;
+constexpr int GO_AWAY = 7;
+constexpr int WINDOW = 8;
+constexpr int END_STREAM = 1;
+constexpr int ACK = 1;
+constexpr int END_HEADERS = 4;
+constexpr int FRAME_HEAD = 9;
+constexpr int WINDOW_SIZE = 1 << 30;
 
 static void add_number(struct text *text, size_t number, unsigned size)
 {
@@ -141,7 +151,7 @@ static void add_field(struct text *message, unsigned number, const char *data, s
 /* Frees message. A link's first call puts its headers into the server's table (HPACK). */
 static void call(struct link *link, const char *path, struct text *message, unsigned flags)
 {
-    struct text headers = {0};
+    struct text headers = {};
 
     if (link->stream == 0)
         text_print(&headers, "\x83\x86\x44%c%s\x41\x01x\x5f\x10%s\x40\x02te\x08trailers",
@@ -161,7 +171,7 @@ static void call(struct link *link, const char *path, struct text *message, unsi
 
 static void etcd_greet(struct link *link)
 {
-    enum { INITIAL_WINDOW_SIZE = 4 };
+    constexpr int INITIAL_WINDOW_SIZE = 4;
 
     text_add(&link->out, "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
     begin_frame(link, SETTINGS, 0, 6);
@@ -171,14 +181,13 @@ static void etcd_greet(struct link *link)
 }
 
 /* Several puts are one transaction. */
-static void etcd_put(struct link *link, const struct pair *pairs, size_t count, bool is_copied)
+static void etcd_put(struct link *link, const struct pair *pairs, size_t count, bool)
 {
-    struct text transaction = {0};
+    struct text transaction = {};
 
-    (void)is_copied;
     for (size_t i = 0; i < count; i++) {
-        struct text put = {0};
-        struct text operation = {0};
+        struct text put = {};
+        struct text operation = {};
 
         add_field(&put, 1, pairs[i].key, KEY_SIZE);
         add_field(&put, 2, pairs[i].value, VALUE_SIZE);
@@ -196,18 +205,17 @@ static void etcd_put(struct link *link, const struct pair *pairs, size_t count, 
 
 static void etcd_get(struct link *link, const char *key)
 {
-    struct text range = {0};
+    struct text range = {};
 
     add_field(&range, 1, key, KEY_SIZE);
     text_add(&range, "\x38\x01"); /* serializable: true */
     call(link, "/etcdserverpb.KV/Range", &range, END_STREAM);
 }
 
-static void etcd_list(struct link *link, bool is_sorted)
+static void etcd_list(struct link *link, bool)
 {
-    struct text range = {0};
+    struct text range = {};
 
-    (void)is_sorted;
     add_field(&range, 1, "k/", 2);
     add_field(&range, 2, "k0", 2);
     text_add(&range, "\x38\x01");
@@ -216,8 +224,8 @@ static void etcd_list(struct link *link, bool is_sorted)
 
 static void etcd_watch(struct link *link)
 {
-    struct text range = {0};
-    struct text request = {0};
+    struct text range = {};
+    struct text request = {};
 
     add_field(&range, 1, "w/", 2);
     add_field(&range, 2, "w0", 2);
@@ -275,10 +283,8 @@ static void nats_address(struct link *link, const char *key, size_t size)
     text_add(&link->out, "\r\n");
 }
 
-static void nats_put(struct link *link, const struct pair *pairs, size_t count, bool is_copied)
+static void nats_put(struct link *link, const struct pair *pairs, size_t, bool)
 {
-    (void)count;
-    (void)is_copied;
     text_add(&link->out, "PUB $KV.b.");
     nats_address(link, pairs->key, VALUE_SIZE);
     add_value(link, pairs);
@@ -294,7 +300,7 @@ static void nats_get(struct link *link, const char *key)
 
 static void nats_watch(struct link *link)
 {
-    struct text request = {0};
+    struct text request = {};
 
     text_print(&request,
                "{\"stream_name\":\"KV_b\",\"config\":{\"deliver_subject\":\"d.%u\","
@@ -309,10 +315,10 @@ static void nats_watch(struct link *link)
 
 static bool nats_parse(struct link *link)
 {
-    for (const char *end; (end = strchr(link->in.data + link->at, '\n')) != NULL;) {
+    for (const char *end; (end = strchr(link->in.data + link->at, '\n')) != nullptr;) {
         const char *line = link->in.data + link->at;
         const char *last = memrchr(line, ' ', (size_t)(end - line));
-        size_t size = last ? strtoul(last, NULL, 10) : 0;
+        size_t size = last ? strtoul(last, nullptr, 10) : 0;
 
         if (*line != 'M' && *line != 'H') { /* Neither MSG nor HMSG. */
             link->is_refused = *line == '-';
@@ -334,9 +340,8 @@ static bool nats_parse(struct link *link)
 
 /* ---- Redis. ---- */
 
-static void redis_put(struct link *link, const struct pair *pairs, size_t count, bool is_copied)
+static void redis_put(struct link *link, const struct pair *pairs, size_t, bool is_copied)
 {
-    (void)count;
     text_add(&link->out, "*3\r\n$3\r\nSET\r\n$16\r\n");
     text_add(&link->out, pairs->key);
     text_add(&link->out, "\r\n$200\r\n");
@@ -371,10 +376,10 @@ static void redis_watch(struct link *link)
 /* An answer is a line, or a line with a length and so many bytes. */
 static bool redis_parse(struct link *link)
 {
-    for (const char *end; (end = strchr(link->in.data + link->at, '\n')) != NULL;) {
+    for (const char *end; (end = strchr(link->in.data + link->at, '\n')) != nullptr;) {
         const char *line = link->in.data + link->at;
 
-        end += 1 + (line[0] == '$' && line[1] != '-' ? strtoul(line + 1, NULL, 10) + 2 : 0);
+        end += 1 + (line[0] == '$' && line[1] != '-' ? strtoul(line + 1, nullptr, 10) + 2 : 0);
         if (end > link->in.data + link->in.size)
             break;
         link->is_refused = *line == '-';
@@ -389,18 +394,18 @@ static bool redis_parse(struct link *link)
 const struct protocol *protocol_find(const char *name)
 {
     static const struct protocol protocols[] = {
-        {"gossip", NULL, gossip_put, 1000, gossip_get, gossip_watch, gossip_parse, gossip_get_many,
-         gossip_list, .watch_events = gossip_watch_events},
-        {"etcd", etcd_greet, etcd_put, 50, etcd_get, etcd_watch, etcd_parse, NULL, etcd_list,
+        {"gossip", nullptr, gossip_put, 1000, gossip_get, gossip_watch, gossip_parse,
+         gossip_get_many, gossip_list, .watch_events = gossip_watch_events},
+        {"etcd", etcd_greet, etcd_put, 50, etcd_get, etcd_watch, etcd_parse, nullptr, etcd_list,
          .watch_events = etcd_watch},
-        {"nats", nats_greet, nats_put, 1, nats_get, nats_watch, nats_parse, NULL, NULL},
-        {"redis", NULL, redis_put, 1, redis_get, redis_watch, redis_parse, NULL, NULL},
-        {"synced-redis", NULL, redis_put_synced, 1, redis_get, redis_watch, redis_parse, NULL,
-         NULL},
+        {"nats", nats_greet, nats_put, 1, nats_get, nats_watch, nats_parse, nullptr, nullptr},
+        {"redis", nullptr, redis_put, 1, redis_get, redis_watch, redis_parse, nullptr, nullptr},
+        {"synced-redis", nullptr, redis_put_synced, 1, redis_get, redis_watch, redis_parse, nullptr,
+         nullptr},
     };
 
     for (size_t i = 0; i < sizeof(protocols) / sizeof(protocols[0]); i++)
         if (strcmp(protocols[i].name, name) == 0)
             return &protocols[i];
-    return NULL;
+    return nullptr;
 }

@@ -11,7 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
-static _Noreturn void fail(const char *what, const char *why)
+[[noreturn]] static void fail(const char *what, const char *why)
 {
     fprintf(stderr, "%s: %s: %s\n", program_invocation_short_name, what, why);
     exit(1);
@@ -33,7 +33,7 @@ void *make_room(size_t count, size_t size)
 {
     void *room = calloc(count, size);
 
-    if (room == NULL)
+    if (room == nullptr)
         fail("memory", strerror(errno));
     return room;
 }
@@ -99,7 +99,7 @@ void node_open(struct node *node, const struct node_plan *plan)
                                      .time = gossip_system_time(),
                                      .identity = plan->identity,
                                      .joins = plan->join,
-                                     .join_count = plan->join == NULL ? 0 : 1};
+                                     .join_count = plan->join == nullptr ? 0 : 1};
     char path[64];
     char explanation[256];
     int error;
@@ -109,9 +109,9 @@ void node_open(struct node *node, const struct node_plan *plan)
                                explanation, sizeof(explanation), &node->store);
     if (error < 0)
         fail("store", explanation);
-    node->transport = NULL;
+    node->transport = nullptr;
     if (plan->is_connected)
-        require(gossip_udp_open("127.0.0.1:0", NULL, 0, &node->transport), "socket");
+        require(gossip_udp_open("127.0.0.1:0", nullptr, 0, &node->transport), "socket");
     options.store = node->store;
     options.transport = node->transport;
     require(gossip_create(&options, &node->gossip), "node");
@@ -120,7 +120,7 @@ void node_open(struct node *node, const struct node_plan *plan)
 void node_close(struct node *node)
 {
     gossip_destroy(node->gossip);
-    if (node->transport != NULL)
+    if (node->transport != nullptr)
         node->transport->ops->close(node->transport);
     node->store->ops->close(node->store);
 }

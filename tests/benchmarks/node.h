@@ -9,10 +9,9 @@
 
 #include "gossip/gossip.h"
 
-#include <stdbool.h>
 #include <sys/types.h>
 
-enum { PAYLOAD_SIZE = 200 };
+constexpr int PAYLOAD_SIZE = 200;
 
 /* A node with what it stands on. Identities live as long as the process. */
 struct node {

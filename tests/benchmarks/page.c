@@ -21,7 +21,10 @@
 #include "tests/benchmarks/players.h"
 #include "transport/address.h"
 
-enum { RATE = 1000, PHASE_SECONDS = 10, PATIENCE_SECONDS = 60, FILE_MAX = 1 << 20 };
+constexpr int RATE = 1000;
+constexpr int PHASE_SECONDS = 10;
+constexpr int PATIENCE_SECONDS = 60;
+constexpr int FILE_MAX = 1 << 20;
 
 static const char usage[] =
     "GOSSIP SECONDS BATCH, with SECONDS a multiple of 4, and BATCH a divisor of 20";
@@ -64,12 +67,12 @@ static pid_t start(const char *command, const char *verb, const char *output)
     if (child == 0) {
         require_system(dup2(log, STDOUT_FILENO) >= 0 && dup2(log, STDERR_FILENO) >= 0, "node.log");
         if (strcmp(verb, "init") == 0)
-            execl(command, command, verb, "--dir", "node", "--name", "node", NULL);
+            execl(command, command, verb, "--dir", "node", "--name", "node", nullptr);
         else if (strcmp(verb, "page") == 0)
-            execl(command, command, verb, "--dir", "node", NULL);
+            execl(command, command, verb, "--dir", "node", nullptr);
         else
             execl(command, command, "node", "--dir", "node", "--listen", "127.0.0.1:0", "--page",
-                  "127.0.0.1:0", NULL);
+                  "127.0.0.1:0", nullptr);
         require_system(false, command);
     }
     close(log);
@@ -78,9 +81,9 @@ static pid_t start(const char *command, const char *verb, const char *output)
 
 static const char *past(const struct text *text, const char *label)
 {
-    const char *found = text->data ? strstr(text->data, label) : NULL;
+    const char *found = text->data ? strstr(text->data, label) : nullptr;
 
-    insist(found != NULL, "the node does not answer as it should");
+    insist(found != nullptr, "the node does not answer as it should");
     return found + strlen(label);
 }
 
@@ -97,7 +100,7 @@ static void set_up(struct bench *bench, const char *command)
     struct gossip_identity *identity;
     struct gossip_cluster *cluster;
     struct gossip_address address;
-    struct text text = {0};
+    struct text text = {};
 
     insist(child_wait(start(command, "init", "node.log")) == 0, "init has failed");
     bench->node = start(command, "node", "node.log");
@@ -109,9 +112,9 @@ static void set_up(struct bench *bench, const char *command)
     read_address(past(&text, " address="), &address);
     read_address(past(&text, " page=http://"), &bench->page);
     read_file("node/cluster.key", &text);
-    require(gossip_cluster_from_text(text.data, text.size, &cluster, NULL), "cluster.key");
+    require(gossip_cluster_from_text(text.data, text.size, &cluster, nullptr), "cluster.key");
     read_file("node/node.key", &text);
-    require(gossip_identity_from_text(text.data, text.size, &identity, NULL), "node.key");
+    require(gossip_identity_from_text(text.data, text.size, &identity, nullptr), "node.key");
     bench->players = players_join(cluster, gossip_identity_key(identity), &address);
     gossip_identity_destroy(identity);
     gossip_cluster_destroy(cluster);
@@ -120,7 +123,7 @@ static void set_up(struct bench *bench, const char *command)
 
 static unsigned long long number_of(const struct bench *bench, const char *label)
 {
-    return strtoull(past(&bench->answer, label), NULL, 10);
+    return strtoull(past(&bench->answer, label), nullptr, 10);
 }
 
 static void get(struct bench *bench, const char *path, const char *query)
@@ -181,7 +184,7 @@ static void visit_first(struct bench *bench, const char *command)
 
 static double processor_seconds(pid_t process)
 {
-    struct timespec used = {0};
+    struct timespec used = {};
     clockid_t clock;
 
     insist(clock_getcpuclockid(process, &clock) == 0 && clock_gettime(clock, &used) == 0,

@@ -12,10 +12,15 @@
 #include "gossip/format/opening.h"
 #include "tests/benchmarks/node.h"
 
-enum { PART_SIZE = 700, BODY_MAX = 2048, PATIENCE_SECONDS = 60, STEP_OPEN = 1, STEP_ANSWER = 2 };
+constexpr int PART_SIZE = 700;
+constexpr int BODY_MAX = 2048;
+constexpr int PATIENCE_SECONDS = 60;
+constexpr int STEP_OPEN = 1;
+constexpr int STEP_ANSWER = 2;
 
 /* So many bytes, and the datagrams of so many turns, fit into the default buffer of Linux. */
-enum { UNREAD_MAX = 100000, TURNS_UNCHECKED = 5 };
+constexpr int UNREAD_MAX = 100000;
+constexpr int TURNS_UNCHECKED = 5;
 
 struct player {
     uint8_t author[GOSSIP_ID_SIZE]; /* Players are sorted by it, as the entries of a frame are. */
@@ -91,7 +96,7 @@ static void say_hello(const struct players *players, const struct player *player
     draw(nonce, sizeof(nonce));
     send_datagram(players, player, data,
                   greeting_write(gossip_crypto_sodium(), player->identity, DATAGRAM_HELLO, &hello,
-                                 NULL, data));
+                                 nullptr, data));
 }
 
 /* A digest carries the token back, which proves the player's address. */
@@ -185,7 +190,7 @@ static void open_player(struct player *player, unsigned number,
         require(GOSSIP_ERR_INVALID, "the node's key");
     /* A node limits the hellos from one address. */
     snprintf(text, sizeof(text), "127.0.%u.1:0", number);
-    require(gossip_udp_open(text, NULL, 0, &player->transport), "socket");
+    require(gossip_udp_open(text, nullptr, 0, &player->transport), "socket");
 }
 
 struct players *players_join(const struct gossip_cluster *cluster, const uint8_t *key,
@@ -237,7 +242,7 @@ static size_t list_news(const struct players *players, const struct player *play
         if (other == player || other->chain.seq == 0)
             continue;
         ret_entries[count] = (struct frame_entry){
-            is_named ? count + 1 : 0, is_named ? NULL : other->author, other->chain.seq};
+            is_named ? count + 1 : 0, is_named ? nullptr : other->author, other->chain.seq};
         count++;
     }
     return count;
@@ -284,9 +289,9 @@ static void send_run(const struct players *players, struct player *player,
             .last = player->chain.seq,
             .size = (uint32_t)run->size,
             .offset = offset,
-            .previous = offset == 0 ? before->hash : NULL,
+            .previous = offset == 0 ? before->hash : nullptr,
             .data = {run->data + offset, is_last ? run->size - offset : PART_SIZE},
-            .seal = is_last ? seal : NULL,
+            .seal = is_last ? seal : nullptr,
             .has_introduction = offset == 0 && before->seq == 0,
             .introduction = {.key = identity->key,
                              .epoch = epoch,
@@ -308,14 +313,14 @@ static unsigned long unread_bytes(const struct players *players)
     unsigned long bytes = 0;
     uint32_t ip;
 
-    require_system(sockets != NULL, "/proc/net/udp");
-    assert(sockets != NULL);
+    require_system(sockets != nullptr, "/proc/net/udp");
+    assert(sockets != nullptr);
     memcpy(&ip, players->address.ip + 12, sizeof(ip));
     snprintf(wanted, sizeof(wanted), "%08X:%04X", (unsigned)ip, (unsigned)players->address.port);
     while (fgets(line, sizeof(line), sockets))
         if (sscanf(line, "%*s %15s %*s %*s %*[^:]:%15s", address, queued) == 2 &&
             strcmp(address, wanted) == 0)
-            bytes = strtoul(queued, NULL, 16);
+            bytes = strtoul(queued, nullptr, 16);
     fclose(sockets);
     return bytes;
 }

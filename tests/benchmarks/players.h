@@ -7,7 +7,8 @@
 
 #include "gossip/gossip.h"
 
-enum { PLAYERS = 50, PLAYER_BATCH_MAX = 20 };
+constexpr int PLAYERS = 50;
+constexpr int PLAYER_BATCH_MAX = 20;
 
 struct players;
 

@@ -20,7 +20,10 @@
 
 #define USAGE "fill DIRECTORY EVENTS SIZE | prune DIRECTORY EVENTS"
 
-enum { KEYS = 10000, IN_FLIGHT = 250, LONG_MS = 20, PRUNED_PER_PLAIN = 500 };
+constexpr int KEYS = 10000;
+constexpr int IN_FLIGHT = 250;
+constexpr int LONG_MS = 20;
+constexpr int PRUNED_PER_PLAIN = 500;
 
 enum cost { WALL, PROCESSOR, QUEUED, DISK, UNQUEUED, WRITTEN, COSTS };
 
@@ -46,7 +49,7 @@ static void fill(struct node *node, unsigned long count, size_t size)
         for (; asked < count && asked - done < in_flight; asked++) {
             snprintf(key, sizeof(key), "key/%u", (unsigned)splitmix_between(&lots, 1, KEYS));
             memset(payload, (uint8_t)asked, size); /* SQLite skips pages that stay the same. */
-            publication.key = asked % 10 == 0 ? key : NULL;
+            publication.key = asked % 10 == 0 ? key : nullptr;
             require(gossip_publish_with(node->gossip, &publication, &ticket), "publish");
         }
         node_turn(node, 1000);
@@ -63,11 +66,11 @@ static double number_in(const char *path, const char *label)
     char text[256] = "";
     const char *found;
 
-    require_system(file != NULL && fread(text, 1, sizeof(text) - 1, file) > 0 && fclose(file) == 0,
-                   path);
+    require_system(
+        file != nullptr && fread(text, 1, sizeof(text) - 1, file) > 0 && fclose(file) == 0, path);
     found = strstr(text, label);
-    require(found == NULL ? GOSSIP_ERR_NOT_FOUND : GOSSIP_OK, path);
-    return found == NULL ? 0 : strtod(found + strlen(label), NULL);
+    require(found == nullptr ? GOSSIP_ERR_NOT_FOUND : GOSSIP_OK, path);
+    return found == nullptr ? 0 : strtod(found + strlen(label), nullptr);
 }
 
 /* Adds the costs since the last call to series, unless that is NULL. */
@@ -82,7 +85,7 @@ static void lap(struct series *series)
     now[WALL] = 1000 * seconds();
     now[UNQUEUED] = now[WALL] - now[QUEUED];
     now[DISK] = now[UNQUEUED] - now[PROCESSOR];
-    if (series != NULL) {
+    if (series != nullptr) {
         for (size_t i = 0; i < COSTS; i++)
             series->costs[i][series->count] = now[i] - last[i];
         series->count++;
@@ -92,7 +95,7 @@ static void lap(struct series *series)
 
 static struct series series_begin(size_t capacity)
 {
-    struct series series = {0};
+    struct series series = {};
 
     for (size_t i = 0; i < COSTS; i++)
         series.costs[i] = make_room(capacity, sizeof(double));
@@ -135,7 +138,7 @@ static void series_end(struct series *series, const char *name)
 
 static void publish_singly(struct node *node, size_t count, struct series *series)
 {
-    for (lap(NULL); count > 0; count--) {
+    for (lap(nullptr); count > 0; count--) {
         node_publish(node, 1, 1);
         lap(series);
     }
@@ -177,8 +180,8 @@ int main(int count, char **arguments)
     bool fills = count == 5 && strcmp(arguments[1], "fill") == 0;
     bool prunes = count == 4 && strcmp(arguments[1], "prune") == 0;
     unsigned long events = number_argument(fills || prunes ? arguments[3] : "", USAGE);
-    struct gossip_directory *directory = NULL;
-    struct node node = {0};
+    struct gossip_directory *directory = nullptr;
+    struct node node = {};
     char why[256] = "";
 
     require(gossip_directory_open(arguments[2], &options, why, sizeof(why), &directory), why);

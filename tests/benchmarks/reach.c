@@ -11,13 +11,12 @@
 #include "cmd/sim/world/world.h"
 #include "tests/benchmarks/node.h"
 
-enum {
-    LINK_MS = 10,
-    SETTLING_MS = 300000,
-    PAUSE_MS = 120000, /* Between two events: nothing of one is left when the next is written. */
-    WITHIN_MS = 30000,
-    EVENTS = 20,
-};
+constexpr int LINK_MS = 10;
+constexpr int SETTLING_MS = 300000;
+/* Between two events: nothing of one is left when the next is written. */
+constexpr int PAUSE_MS = 120000;
+constexpr int WITHIN_MS = 30000;
+constexpr int EVENTS = 20;
 
 static struct arrivals {
     struct world *world;
@@ -28,20 +27,14 @@ static struct arrivals {
     uint64_t pushed; /* Datagrams that the author sent while the event was new. */
 } arrivals;
 
-static void note_event(void *context, unsigned node, const struct gossip_event *event)
+static void note_event(void *, unsigned node, const struct gossip_event *)
 {
-    (void)context;
-    (void)event;
     if (node != arrivals.author)
         arrivals.times[arrivals.count++] = world_now(arrivals.world) - arrivals.began_ms;
 }
 
-static bool note_datagram(void *context, unsigned from, unsigned to,
-                          const struct gossip_datagram *datagram)
+static bool note_datagram(void *, unsigned from, unsigned, const struct gossip_datagram *)
 {
-    (void)context;
-    (void)to;
-    (void)datagram;
     if (from == arrivals.author && world_now(arrivals.world) == arrivals.began_ms)
         arrivals.pushed++;
     return false;
@@ -80,12 +73,12 @@ int main(int argc, char **argv)
 
     arrivals.world = world;
     arrivals.times = calloc((size_t)nodes * events, sizeof(*arrivals.times));
-    require(arrivals.times == NULL ? GOSSIP_ERR_NOMEM : GOSSIP_OK, "memory");
+    require(arrivals.times == nullptr ? GOSSIP_ERR_NOMEM : GOSSIP_OK, "memory");
     virtual_network_set_default(world_network(world), &link);
     world_run(world, SETTLING_MS);
     copies = duplicates(world);
-    world_set_application(world, note_event, NULL);
-    world_set_tap(world, note_datagram, NULL);
+    world_set_application(world, note_event, nullptr);
+    world_set_tap(world, note_datagram, nullptr);
     for (unsigned i = 0; i < events; i++) {
         arrivals.author = (unsigned)((uint64_t)i * nodes / events);
         arrivals.began_ms = world_now(world);

@@ -18,7 +18,7 @@
 #include "tests/benchmarks/node.h"
 
 /* Until all know each other, and once more until all have all. */
-enum { PATIENCE_SECONDS = 60 };
+constexpr int PATIENCE_SECONDS = 60;
 
 /* What a node tells the others. */
 struct report {
@@ -47,7 +47,7 @@ static atomic_bool *is_over;
 
 static void *share(size_t size)
 {
-    void *memory = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    void *memory = mmap(nullptr, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 
     require_system(memory != MAP_FAILED, "shared memory");
     return memory;
@@ -97,7 +97,7 @@ static void turn(const struct node *node, double until)
         left = 0;
     wait.tv_sec = (time_t)left;
     wait.tv_nsec = (long)((left - (double)wait.tv_sec) * 1e9);
-    require_system(ppoll(&ready, 1, &wait, NULL) >= 0, "poll");
+    require_system(ppoll(&ready, 1, &wait, nullptr) >= 0, "poll");
     require(gossip_run(node->gossip), "run");
 }
 
@@ -219,7 +219,7 @@ static void start(struct member *member, const struct gossip_cluster *cluster, u
 {
     char name[32];
     struct node_plan plan = {
-        .name = name, .is_connected = true, .join = number == 0 ? NULL : &reports[0].address};
+        .name = name, .is_connected = true, .join = number == 0 ? nullptr : &reports[0].address};
 
     snprintf(name, sizeof(name), "n%lu", number + 1);
     member->identity = make_identity(cluster, name);

@@ -11,11 +11,10 @@
 #include "store/sqlite/schema.h"
 #include "tests/benchmarks/node.h"
 
-enum {
-    BODY_SIZE = PAYLOAD_SIZE + 15, /* Of an event with that payload, and with no news of others. */
-    CONTEXT_SIZE = 3,
-    ID_SIZE = GOSSIP_ID_SIZE,
-};
+/* Of an event with that payload, and with no news of others. */
+constexpr int BODY_SIZE = PAYLOAD_SIZE + 15;
+constexpr int CONTEXT_SIZE = 3;
+constexpr int ID_SIZE = GOSSIP_ID_SIZE;
 
 static sqlite3 *database;
 static uint8_t bytes[BODY_SIZE];
@@ -30,14 +29,14 @@ static void require_sqlite(int code)
 
 static void execute(const char *sql)
 {
-    require_sqlite(sqlite3_exec(database, sql, NULL, NULL, NULL));
+    require_sqlite(sqlite3_exec(database, sql, nullptr, nullptr, nullptr));
 }
 
 static sqlite3_stmt *prepare(const char *sql)
 {
     sqlite3_stmt *statement;
 
-    require_sqlite(sqlite3_prepare_v2(database, sql, -1, &statement, NULL));
+    require_sqlite(sqlite3_prepare_v2(database, sql, -1, &statement, nullptr));
     return statement;
 }
 

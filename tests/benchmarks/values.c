@@ -14,7 +14,9 @@
 #include "gossip/values.h"
 #include "tests/benchmarks/node.h"
 
-enum { KEY_SIZE = 16, GETS = 10000, TURNS = 20 };
+constexpr int KEY_SIZE = 16;
+constexpr int GETS = 10000;
+constexpr int TURNS = 20;
 
 static void make_key(uint64_t number, char ret_key[KEY_SIZE + 1])
 {
@@ -31,7 +33,7 @@ static double write_some(struct node *node, unsigned long first, unsigned long l
     const struct gossip_publication publication = {.size = sizeof(publication),
                                                    .data = payload,
                                                    .data_size = sizeof(payload),
-                                                   .key = has_keys ? key : NULL};
+                                                   .key = has_keys ? key : nullptr};
     double began = seconds();
     struct gossip_result result;
     uint64_t ticket;
@@ -64,7 +66,7 @@ static double get_some(struct node *node, unsigned long keys)
         char key[KEY_SIZE + 1];
         const struct gossip_query query = {.size = sizeof(query), .key = key};
         struct gossip_value value = {.size = sizeof(value)};
-        struct gossip_values *values = NULL;
+        struct gossip_values *values = nullptr;
         double began = seconds();
 
         make_key(splitmix_between(&lots, 1, keys), key);
@@ -92,11 +94,11 @@ static double peak_mib(void)
     FILE *status = fopen("/proc/self/status", "r");
     char line[256] = "";
 
-    require_system(status != NULL, "/proc/self/status");
+    require_system(status != nullptr, "/proc/self/status");
     while (strncmp(line, name, strlen(name)) != 0)
-        require_system(fgets(line, sizeof(line), status) != NULL, name);
+        require_system(fgets(line, sizeof(line), status) != nullptr, name);
     fclose(status);
-    return strtod(line + strlen(name), NULL) / 1024;
+    return strtod(line + strlen(name), nullptr) / 1024;
 }
 
 int main(int count, char **arguments)

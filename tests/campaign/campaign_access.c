@@ -10,21 +10,19 @@
 #include "gossip/library/service.h"
 #include "tests/campaign/site.h"
 
-enum {
-    /* By then nodes have forgotten which lines were narrow, and which forwarders have failed. */
-    FORGOTTEN_MS = 600 * SECOND_MS,
-    PATIENCE_MS = 600 * SECOND_MS,
-    EVENT_SIZE = 4000,
-    WRITER_UP = 256 * ACCESS_KBIT,
-    SKIPPED_EVENTS = 35, /* At half of that rate, these take 10 s. */
-    COUNTED_EVENTS = 50,
-    MISSED_EVENTS = 60,
-    /* A line may carry so much of the needed bytes. Beside that it carries the exchanges of each
-     * period, and after a start the greetings and first exchanges with each peer. */
-    ALLOWED_PERCENT = 250,
-    EXCHANGE_BYTES = 500,
-    MEETING_BYTES = 8000,
-};
+/* By then nodes have forgotten which lines were narrow, and which forwarders have failed. */
+constexpr int FORGOTTEN_MS = 600 * SECOND_MS;
+constexpr int PATIENCE_MS = 600 * SECOND_MS;
+constexpr int EVENT_SIZE = 4000;
+constexpr int WRITER_UP = 256 * ACCESS_KBIT;
+constexpr int SKIPPED_EVENTS = 35; /* At half of that rate, these take 10 s. */
+constexpr int COUNTED_EVENTS = 50;
+constexpr int MISSED_EVENTS = 60;
+/* A line may carry so much of the needed bytes. Beside that it carries the exchanges of each
+ * period, and after a start the greetings and first exchanges with each peer. */
+constexpr int ALLOWED_PERCENT = 250;
+constexpr int EXCHANGE_BYTES = 500;
+constexpr int MEETING_BYTES = 8000;
 
 /* ---- While the faults last. ---- */
 
@@ -33,7 +31,7 @@ static unsigned find_forwarder(struct world *world, unsigned writer)
 {
     const struct gossip *gossip = world_gossip(world, writer);
 
-    if (gossip == NULL || node_forwarder(gossip->node) == NULL)
+    if (gossip == nullptr || node_forwarder(gossip->node) == nullptr)
         return UINT_MAX;
     return world_find_key(world, node_forwarder(gossip->node)->certificate.key);
 }
@@ -60,7 +58,7 @@ void access_set(struct campaign *campaign, unsigned node, const struct virtual_a
 void access_observe(struct campaign *campaign, unsigned number)
 {
     const struct gossip_node *node = world_gossip(campaign->world, number)->node;
-    uint32_t forwarder = node_forwarder(node) == NULL ? NO_PEER : node_forwarder(node)->number;
+    uint32_t forwarder = node_forwarder(node) == nullptr ? NO_PEER : node_forwarder(node)->number;
     uint32_t *known = &campaign->nodes[number].forwarder;
 
     if (forwarder != NO_PEER && forwarder + 1 != *known && !campaign->is_calm) {
@@ -95,7 +93,7 @@ uint64_t access_extra_ms(const struct campaign *campaign)
 void access_end(struct campaign *campaign)
 {
     for (unsigned i = 0; i < world_nodes(campaign->world); i++)
-        access_set(campaign, i, &(struct virtual_access){0});
+        access_set(campaign, i, &(struct virtual_access){});
 }
 
 static bool write_event(struct campaign *campaign, unsigned node)

@@ -45,9 +45,9 @@ static void walk_coverage(struct campaign_coverage *coverage, const struct campa
 
 #define COUNT(member, label)                                                                       \
     do {                                                                                           \
-        if (other != NULL)                                                                         \
+        if (other != nullptr)                                                                      \
             coverage->member += other->member;                                                     \
-        if (show != NULL)                                                                          \
+        if (show != nullptr)                                                                       \
             show(context, label, coverage->member);                                                \
     } while (0)
 
@@ -227,15 +227,15 @@ static void walk_coverage(struct campaign_coverage *coverage, const struct campa
         COUNT(actions[i], name);
     }
 #undef COUNT
-    if (other != NULL && other->converged_ms_max > coverage->converged_ms_max)
+    if (other != nullptr && other->converged_ms_max > coverage->converged_ms_max)
         coverage->converged_ms_max = other->converged_ms_max;
-    if (show != NULL)
+    if (show != nullptr)
         show(context, "longest way to agreement, ms", coverage->converged_ms_max);
 }
 
 void campaign_coverage_add(struct campaign_coverage *sum, const struct campaign_coverage *run)
 {
-    walk_coverage(sum, run, NULL, NULL);
+    walk_coverage(sum, run, nullptr, nullptr);
 }
 
 void campaign_coverage_show(const struct campaign_coverage *coverage, campaign_count *show,
@@ -243,5 +243,5 @@ void campaign_coverage_show(const struct campaign_coverage *coverage, campaign_c
 {
     struct campaign_coverage copy = *coverage;
 
-    walk_coverage(&copy, NULL, show, context);
+    walk_coverage(&copy, nullptr, show, context);
 }

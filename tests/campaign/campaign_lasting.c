@@ -8,15 +8,13 @@
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
 
-enum {
-    MINUTE_MS = 60 * SECOND_MS,
-    FULL_SECONDS = 600,
-    FULL_BYTES_A_SECOND = 2000,
-    BACK_MS = 10 * SECOND_MS,
-    /* Together more than the room that a store holds back, and less than the least limit allows. */
-    VALUES = 40,
-    VALUE_SIZE = 20000,
-};
+constexpr int MINUTE_MS = 60 * SECOND_MS;
+constexpr int FULL_SECONDS = 600;
+constexpr int FULL_BYTES_A_SECOND = 2000;
+constexpr int BACK_MS = 10 * SECOND_MS;
+/* Together more than the room that a store holds back, and less than the least limit allows. */
+constexpr int VALUES = 40;
+constexpr int VALUE_SIZE = 20000;
 
 /* What node knows of other, if both take part and it hears other; else NULL. */
 static const struct peer *find_heard(struct world *world, unsigned node, unsigned other)
@@ -25,18 +23,18 @@ static const struct peer *find_heard(struct world *world, unsigned node, unsigne
     uint32_t number;
 
     if (!world_takes_part(world, node) || !world_takes_part(world, other))
-        return NULL;
+        return nullptr;
     peers = &world_gossip(world, node)->node->peers;
     number = peers_find_key(peers, world_identity(world, other)->key);
     return number != NO_PEER && peers->items[number]->state == GOSSIP_PEER_ALIVE
                ? peers->items[number]
-               : NULL;
+               : nullptr;
 }
 
 static bool reports(struct world *world, unsigned node, const char *problem)
 {
-    struct text reason = {0};
-    bool does = !world_is_healthy(world, node, &reason) && strstr(reason.data, problem) != NULL;
+    struct text reason = {};
+    bool does = !world_is_healthy(world, node, &reason) && strstr(reason.data, problem) != nullptr;
 
     text_clear(&reason);
     return does;
@@ -51,9 +49,9 @@ void lasting_require_no_silence(struct campaign *campaign)
 {
     struct world *world = campaign->world;
 
-    for (unsigned i = 0; i < world->count && world->rogue == NULL; i++) {
+    for (unsigned i = 0; i < world->count && world->rogue == nullptr; i++) {
         for (unsigned j = 0; j < i; j++) {
-            if (find_heard(world, i, j) != NULL && find_heard(world, j, i) != NULL &&
+            if (find_heard(world, i, j) != nullptr && find_heard(world, j, i) != nullptr &&
                 !reports_split(world, i) && !reports_split(world, j) &&
                 world_values_differ(world, i, j))
                 checker_report(world->checker, INVARIANT_HEALTH,
@@ -93,7 +91,7 @@ static bool is_ahead(const struct world *world, unsigned node, unsigned other)
 static void require_reports(struct campaign *campaign, unsigned full)
 {
     struct world *world = campaign->world;
-    struct text reason = {0};
+    struct text reason = {};
 
     if (!reports(world, full, "read-only: ") && !reports(world, full, "gap: "))
         checker_report(world->checker, INVARIANT_HEALTH, "n%u is full, and does not say so",
@@ -102,7 +100,7 @@ static void require_reports(struct campaign *campaign, unsigned full)
         bool is_neighbour =
             campaign->layout.parents[i] == full || campaign->layout.parents[full] == i;
 
-        if (!is_neighbour || find_heard(world, i, full) == NULL || !is_ahead(world, i, full))
+        if (!is_neighbour || find_heard(world, i, full) == nullptr || !is_ahead(world, i, full))
             continue;
         if (!reports(world, i, "stuck: "))
             checker_report(world->checker, INVARIANT_HEALTH, "n%u does not say that n%u is stuck",

@@ -9,7 +9,9 @@
 static const struct write_limit limits[] = {{true, "k0"}, {true, "k0"}, {true, "k1"}, {true, "k1"},
                                             {true, ""},   {false, ""},  {false, ""}};
 
-enum { KEYS_LEAST = 7, LIMITED = 5, DRAWN = sizeof(limits) / sizeof(limits[0]) };
+constexpr int KEYS_LEAST = 7;
+constexpr int LIMITED = 5;
+constexpr int DRAWN = sizeof(limits) / sizeof(limits[0]);
 
 void plan_limited(struct plan *plan, uint64_t seed)
 {

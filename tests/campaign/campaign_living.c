@@ -10,7 +10,7 @@
 #include "gossip/format/frame.h"
 
 /* Within this time neighbours talk, and a node notices that one has fallen silent. */
-enum { NOTICE_MS = 45 * SECOND_MS };
+constexpr int NOTICE_MS = 45 * SECOND_MS;
 
 /* Whether the node was removed since the last call. */
 static bool take_removal(struct campaign *campaign, unsigned number)
@@ -93,7 +93,7 @@ static uint64_t ttl_of(const struct history_event *event)
 
 bool living_is_expiry(const struct history_event *event)
 {
-    return event->key != NULL && event->payload == NULL && ttl_of(event) > 0;
+    return event->key != nullptr && event->payload == nullptr && ttl_of(event) > 0;
 }
 
 /* An expiry names its put only by the ttl, so the writers give each put another one. */
@@ -115,10 +115,10 @@ void living_judge_event(void *context, unsigned number, const struct gossip_even
     uint32_t held =
         checker_held_event(node, checker_author(node, event->dot.author), event->dot.seq);
     const struct history_event *expiry =
-        held == HISTORY_NONE ? NULL : &checker->history.events[held];
+        held == HISTORY_NONE ? nullptr : &checker->history.events[held];
     uint64_t lived_ms;
 
-    if (expiry == NULL || !living_is_expiry(expiry))
+    if (expiry == nullptr || !living_is_expiry(expiry))
         return;
     campaign->coverage.expiries++;
     lived_ms = expiry->time_ms - put_of(checker, expiry)->time_ms;
@@ -132,7 +132,7 @@ void living_judge_report(struct checker *checker, unsigned number, uint32_t even
 {
     const struct history *history = &checker->history;
     const struct node_record *node = &checker->nodes[number];
-    const struct history_event *renewal = NULL; /* Which still stands. */
+    const struct history_event *renewal = nullptr; /* Which still stands. */
     const struct history_event *put;
     char text[HISTORY_TEXT_MAX];
 
@@ -142,7 +142,7 @@ void living_judge_report(struct checker *checker, unsigned number, uint32_t even
     for (uint32_t i = 0; i < event; i++) {
         const uint8_t *original = history->events[i].supersedes;
 
-        if (original != NULL && memcmp(original, put->hash, GOSSIP_HASH_SIZE) == 0)
+        if (original != nullptr && memcmp(original, put->hash, GOSSIP_HASH_SIZE) == 0)
             return; /* A copy has the same ttl, and nothing has renewed that one. */
     }
     for (size_t i = 0; i < node->delivery_count && node->deliveries[i] != event; i++) {
@@ -151,14 +151,14 @@ void living_judge_report(struct checker *checker, unsigned number, uint32_t even
 
         if (write == put || !history_has_key(write, put->key))
             continue;
-        if (write->author == put->author && write->payload != NULL &&
+        if (write->author == put->author && write->payload != nullptr &&
             history_replaces(write, put) &&
             !history_is_contested(history, write->author, write->seq))
             renewal = write;
-        else if (renewal != NULL && history_replaces(write, renewal))
-            renewal = NULL;
+        else if (renewal != nullptr && history_replaces(write, renewal))
+            renewal = nullptr;
     }
-    if (renewal != NULL)
+    if (renewal != nullptr)
         checker_report(
             checker, INVARIANT_LIVING,
             "the reader at n%u reports a value as deleted that was renewed in time\n  %s",

@@ -10,16 +10,14 @@
 #include "gossip/library/handle.h"
 #include "gossip/members/presence.h"
 
-enum {
-    SETTLE_MS = 300 * SECOND_MS,
-    LOOK_MS = 500,
-    PATH_MS = 120 * SECOND_MS,
-    PROBE_MS = 22 * SECOND_MS, /* The usual probe period, with its jitter. */
-    PATIENCE_MS = 400,         /* For an answer on the links of a calm cluster. */
-    /* The watcher's misses of a peer that was hard to hear, the time for its witnesses, and the
-     * misses of a node that it has told. Each of the three grows with the loss that a node saw. */
-    WAITS = 6 + 2 + 2,
-};
+constexpr int SETTLE_MS = 300 * SECOND_MS;
+constexpr int LOOK_MS = 500;
+constexpr int PATH_MS = 120 * SECOND_MS;
+constexpr int PROBE_MS = 22 * SECOND_MS; /* The usual probe period, with its jitter. */
+constexpr int PATIENCE_MS = 400;         /* For an answer on the links of a calm cluster. */
+/* The watcher's misses of a peer that was hard to hear, the time for its witnesses, and the
+ * misses of a node that it has told. Each of the three grows with the loss that a node saw. */
+constexpr int WAITS = 6 + 2 + 2;
 
 static bool hears(struct world *world, unsigned node, unsigned other)
 {
@@ -76,9 +74,9 @@ static uint64_t notice_ms(struct world *world, uint64_t patience_ms)
 
     for (unsigned i = 0; i < world_nodes(world); i++) {
         const struct gossip_node *node =
-            world_takes_part(world, i) ? world_gossip(world, i)->node : NULL;
+            world_takes_part(world, i) ? world_gossip(world, i)->node : nullptr;
 
-        if (node != NULL)
+        if (node != nullptr)
             most_ms = most(most_ms, (WAITS + 3 * (uint64_t)presence_extra_tries(node)) *
                                         most(node->options.period_ms, patience_ms));
     }

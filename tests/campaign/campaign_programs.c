@@ -11,7 +11,7 @@
 #include "gossip/view.h"
 #include "tests/campaign/campaign_state.h"
 
-enum { ID_SIZE = 33 };
+constexpr int ID_SIZE = 33;
 
 struct program {
     struct gossip_view *view;
@@ -54,8 +54,8 @@ static void close_program(struct program *program)
 {
     gossip_view_close(program->view);
     gossip_reader_close(program->reader);
-    program->view = NULL;
-    program->reader = NULL;
+    program->view = nullptr;
+    program->reader = nullptr;
 }
 
 void programs_close(struct programs *programs)
@@ -100,11 +100,11 @@ static struct program *open_program(struct programs *programs, unsigned number)
     struct program *program = &programs->items[number];
     int error;
 
-    if (program->reader != NULL && program->reader->gossip == NULL)
+    if (program->reader != nullptr && program->reader->gossip == nullptr)
         close_program(program);
     if (!world_can_read(node))
-        return NULL;
-    if (program->reader != NULL)
+        return nullptr;
+    if (program->reader != nullptr)
         return program;
     counts_clear(&program->shown);
     counts_copy(&program->copy, &program->saved);
@@ -118,7 +118,7 @@ static struct program *open_program(struct programs *programs, unsigned number)
         close_program(program);
     else if (number % 4 < 2)
         gossip_view_unsorted(program->view);
-    return world_end_read(node, error) ? program : NULL;
+    return world_end_read(node, error) ? program : nullptr;
 }
 
 /* ---- Views. ---- */
@@ -149,7 +149,7 @@ static int add_values(struct programs *programs, struct gossip_values *values,
 
         trace_bytes(&trace, value.data, value.data_size);
         trace_number(&trace, value.hlc);
-        if (view == NULL || host_view_shows(view, value.dot.author))
+        if (view == nullptr || host_view_shows(view, value.dot.author))
             counts_set(copy, number_of(programs, value.key), trace.hash);
         expiring += value.ttl_ms > 0;
     }
@@ -161,8 +161,8 @@ static int compare_copy(struct programs *programs, unsigned node)
 {
     const struct gossip_query query = {
         .size = sizeof(query), .key = prefix_of(node), .match = GOSSIP_MATCH_PREFIX};
-    struct gossip_values *values = NULL;
-    struct counts truth = {0};
+    struct gossip_values *values = nullptr;
+    struct counts truth = {};
     int result = gossip_values_open(world_gossip(programs->world, node), &query, &values);
 
     if (result >= 0)
@@ -188,7 +188,7 @@ static int take_change(struct programs *programs, unsigned node, const struct go
                            "the view at n%u shows a key twice in a round", node + 1);
         counts_set(&program->shown, key, 1);
         counts_set(&program->copy, key, 0);
-        return add_values(programs, change->values, NULL, &program->copy);
+        return add_values(programs, change->values, nullptr, &program->copy);
     }
     if (change->kind == GOSSIP_CHANGE_BUSY)
         return GOSSIP_OK;
@@ -197,7 +197,8 @@ static int take_change(struct programs *programs, unsigned node, const struct go
     counts_clear(&program->shown);
     counts_copy(&program->saved, &program->copy);
     free(program->view_cursor);
-    program->view_cursor = change->kind == GOSSIP_CHANGE_RESET ? NULL : room_string(change->cursor);
+    program->view_cursor =
+        change->kind == GOSSIP_CHANGE_RESET ? nullptr : room_string(change->cursor);
     return GOSSIP_OK;
 }
 
@@ -239,7 +240,7 @@ void programs_view(struct programs *programs, unsigned number, uint64_t count)
     struct gossip_change change = {.size = sizeof(change)};
     int found = 1;
 
-    if (program == NULL)
+    if (program == nullptr)
         return;
     for (; count > 0 && found == 1; count--) {
         int error;
@@ -272,7 +273,7 @@ static void take_event(struct programs *programs, unsigned number, const struct 
 
     event_set_add(&program->read, held);
     living_judge_report(checker, number, held);
-    memcpy(known.hash, event->supersedes != NULL ? event->supersedes : event->hash,
+    memcpy(known.hash, event->supersedes != nullptr ? event->supersedes : event->hash,
            sizeof(known.hash));
     memcpy(known.id, gossip_reader_id(program->reader), sizeof(known.id));
     for (size_t i = 0; i < programs->id_count; i++) {
@@ -320,8 +321,8 @@ static int watch_next(struct gossip_reader *reader, const char *prefix, bool ski
  * them all. */
 static int compare_watches(struct programs *programs, unsigned number)
 {
-    enum { COMPARED_MAX = 16 };
-    struct gossip_reader *readers[2] = {NULL, NULL};
+    constexpr int COMPARED_MAX = 16;
+    struct gossip_reader *readers[2] = {nullptr, nullptr};
     int found[2] = {1, 1};
     int error = GOSSIP_OK;
 
@@ -351,7 +352,7 @@ void programs_read(struct programs *programs, unsigned number, uint64_t count)
     bool has_accepted = false;
     int found = 1;
 
-    if (program == NULL ||
+    if (program == nullptr ||
         !world_end_read(&programs->world->nodes[number], compare_watches(programs, number)))
         return;
     for (; count > 0 && found > 0 && world_is_sound(programs->world); count--) {
@@ -438,7 +439,7 @@ void programs_require_all(struct programs *programs)
         }
         programs_read(programs, i, UINT64_MAX);
         require_read(programs, i);
-        if (only_alive(programs, i) && programs->items[i].view != NULL)
+        if (only_alive(programs, i) && programs->items[i].view != nullptr)
             require_living(programs, i);
         expiring = world_is_sound(world) ? compare_copy(programs, i) : 0;
         if (expiring != 0)

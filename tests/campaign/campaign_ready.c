@@ -16,16 +16,17 @@
 #include "gossip/members/lacks.h"
 
 /* By then a node has given up waiting for peers, also for those that had answered. */
-enum { ALONE_MS = 90 * SECOND_MS, LIMITED_MS = 59 * SECOND_MS };
+constexpr int ALONE_MS = 90 * SECOND_MS;
+constexpr int LIMITED_MS = 59 * SECOND_MS;
 
 void ready_clear(struct campaign *campaign, unsigned number)
 {
     struct campaign_node *node = &campaign->nodes[number];
 
-    for (unsigned i = 0; node->had != NULL && i < campaign->world->options.nodes_max; i++)
+    for (unsigned i = 0; node->had != nullptr && i < campaign->world->options.nodes_max; i++)
         counts_clear(&node->had[i]);
     free(node->had);
-    node->had = NULL;
+    node->had = nullptr;
 }
 
 static void note_start(struct campaign *campaign, unsigned number)
@@ -179,7 +180,7 @@ static void judge_conditions(struct campaign *campaign, unsigned number, bool is
         report_owed(campaign, number, "judges a condition", other, event);
     node->was_owed = event != HISTORY_NONE;
     node->judged = machine->judged;
-    campaign->coverage.held_back += node->was_owed && machine->asked_first != NULL &&
+    campaign->coverage.held_back += node->was_owed && machine->asked_first != nullptr &&
                                     machine->asked_first->publication.condition != GOSSIP_ALWAYS;
 }
 
@@ -208,12 +209,12 @@ void ready_judge(struct campaign *campaign, unsigned number)
     struct world_node *machine = &world->nodes[number];
     struct campaign_node *node = &campaign->nodes[number];
     bool is_well = !world_is_disk_broken(&machine->time) && !machine->is_filled;
-    struct text reason = {0};
+    struct text reason = {};
     bool is_ready;
 
     if (node->starts != world->checker->nodes[number].starts)
         note_start(campaign, number);
-    if (node->had == NULL) {
+    if (node->had == nullptr) {
         node->is_complete = node->is_complete || (is_well && is_in_step(machine->gossip->node) &&
                                                   world_is_ready(world, number, &reason));
         text_clear(&reason);

@@ -30,7 +30,7 @@ void return_require_told(struct world *world)
 
 bool return_is_ready(struct world *world)
 {
-    struct text reason = {0};
+    struct text reason = {};
     bool is_ready = true;
 
     for (unsigned i = 0; i < world_nodes(world) && is_ready; i++)
@@ -46,13 +46,13 @@ static const char *find_fault(struct campaign *campaign, unsigned node, struct t
     bool is_ready = world_is_ready(world, node, ret_reason);
 
     if (!world_takes_part(world, node))
-        return is_ready ? "is out, and says that it is ready" : NULL;
+        return is_ready ? "is out, and says that it is ready" : nullptr;
     if (!is_ready)
         return "is not ready";
     /* Only the faults of joint plans leave nothing to report: a clock that was a year ahead does.
      */
     return campaign->plan->is_joint && !world_is_healthy(world, node, ret_reason) ? "is not healthy"
-                                                                                  : NULL;
+                                                                                  : nullptr;
 }
 
 void return_require(struct campaign *campaign)
@@ -62,19 +62,21 @@ void return_require(struct campaign *campaign)
     if (world_members_up(world) < 2)
         return; /* The last one can reach no member. */
     for (unsigned i = 0; i < world_nodes(world) && world_is_sound(world); i++) {
-        struct text reason = {0};
+        struct text reason = {};
         const char *fault =
-            world_state(world, i) == WORLD_UP ? find_fault(campaign, i, &reason) : NULL;
+            world_state(world, i) == WORLD_UP ? find_fault(campaign, i, &reason) : nullptr;
 
-        if (fault != NULL)
+        if (fault != nullptr)
             checker_report(world->checker, INVARIANT_RETURN, "long after the faults n%u %s\n  %s",
-                           i + 1, fault, reason.data == NULL ? "" : reason.data);
+                           i + 1, fault, reason.data == nullptr ? "" : reason.data);
         text_clear(&reason);
     }
 }
 
 enum way_back { BY_NAME, BY_OTHER_ADDRESS, BY_LAN, WAYS_BACK };
-enum { SETTLE_MS = 120000, FIND_MS = 1800000, LOOK_MS = 5000 };
+constexpr int SETTLE_MS = 120000;
+constexpr int FIND_MS = 1800000;
+constexpr int LOOK_MS = 5000;
 
 /* Stops a node, and takes all from it that leads to its parent, except for this way. */
 static void leave_one_way(struct campaign *campaign, unsigned node, enum way_back way)
@@ -130,7 +132,7 @@ void return_move_all(struct campaign *campaign)
     bool *moves = room_new(world_nodes(world) * sizeof(*moves));
 
     for (unsigned i = 0; i < world_nodes(world); i++) {
-        moves[i] = world_takes_part(world, i) && world->nodes[i].server != NULL;
+        moves[i] = world_takes_part(world, i) && world->nodes[i].server != nullptr;
         if (!moves[i])
             continue;
         leave_one_way(campaign, i, way);

@@ -8,7 +8,7 @@
 #include "cmd/sim/world/world_state.h"
 #include "tests/campaign/campaign.h"
 
-enum { SECOND_MS = 1000 };
+constexpr int SECOND_MS = 1000;
 
 struct campaign_node {
     uint64_t starts;     /* Of the checker's record, when its process first ran, */

@@ -8,17 +8,15 @@
 #include "gossip/base/least.h"
 #include "gossip/state/targets.h"
 
-enum {
-    IDLE_MS = 120 * SECOND_MS,
-    /* A node learns that it is behind a NAT from ways to peers that close, one by one. */
-    NAT_LEARNING_MS = 1800 * SECOND_MS,
-    JUDGED_EVERY = 1024,
-    /* What each node may send: for each peer that it asks in a period, to meet a member, and for
-     * each event and each kilobyte of events. */
-    EXCHANGE_DATAGRAMS = 12,
-    MEETING_DATAGRAMS = 100,
-    EVENT_DATAGRAMS = 8,
-};
+constexpr int IDLE_MS = 120 * SECOND_MS;
+/* A node learns that it is behind a NAT from ways to peers that close, one by one. */
+constexpr int NAT_LEARNING_MS = 1800 * SECOND_MS;
+constexpr int JUDGED_EVERY = 1024;
+/* What each node may send: for each peer that it asks in a period, to meet a member, and for
+ * each event and each kilobyte of events. */
+constexpr int EXCHANGE_DATAGRAMS = 12;
+constexpr int MEETING_DATAGRAMS = 100;
+constexpr int EVENT_DATAGRAMS = 8;
 
 bool traffic_has_way(const struct campaign *campaign, unsigned from, unsigned to)
 {
@@ -37,7 +35,7 @@ static uint64_t exchanges_of(const struct world *world, unsigned node, uint64_t 
     uint64_t period_ms = world->options.period_ms > 0 ? world->options.period_ms : SECOND_MS;
     uint64_t usual = ms / period_ms * (world->options.fanout + 1);
 
-    if (gossip == NULL || gossip->node == NULL)
+    if (gossip == nullptr || gossip->node == nullptr)
         return usual;
     return most(usual, ms / gossip->node->options.period_ms * (gossip->node->options.fanout + 1));
 }
@@ -66,7 +64,7 @@ void traffic_lose_kinds(struct campaign *campaign, unsigned from, unsigned to, u
 {
     size_t count = campaign->world->options.nodes_max;
 
-    if (campaign->lost_kinds == NULL)
+    if (campaign->lost_kinds == nullptr)
         campaign->lost_kinds = room_new(count * count * sizeof(*campaign->lost_kinds));
     campaign->lost_kinds[from * count + to] = kinds;
     for (size_t i = 0; i < count && from == to; i++)
@@ -92,7 +90,7 @@ unsigned traffic_message_kind(const struct checker *checker, unsigned from, unsi
 static bool is_of_lost_kind(struct campaign *campaign, unsigned from, unsigned to,
                             const struct gossip_datagram *datagram)
 {
-    uint32_t kinds = campaign->lost_kinds == NULL || campaign->is_calm
+    uint32_t kinds = campaign->lost_kinds == nullptr || campaign->is_calm
                          ? 0
                          : campaign->lost_kinds[from * campaign->world->options.nodes_max + to];
     unsigned kind =
@@ -154,9 +152,9 @@ static uint64_t count_meetings(struct world *world)
     for (unsigned i = 0; i < world_nodes(world); i++) {
         const struct gossip *gossip = world_gossip(world, i);
 
-        for (size_t j = 0; gossip != NULL && j < gossip->node->peers.count; j++)
+        for (size_t j = 0; gossip != nullptr && j < gossip->node->peers.count; j++)
             count += gossip->node->peers.items[j]->has_boot;
-        count += gossip != NULL ? gossip->node->revocations.complete : 0;
+        count += gossip != nullptr ? gossip->node->revocations.complete : 0;
     }
     return count;
 }
@@ -172,7 +170,7 @@ static uint64_t count_seeks(struct world *world, uint64_t *ret_allowed)
         const struct gossip *gossip = world_gossip(world, i);
         uint64_t side = 1;
 
-        if (gossip == NULL)
+        if (gossip == nullptr)
             continue;
         for (size_t j = 0; j < gossip->node->peers.count; j++)
             side += gossip->node->peers.items[j]->state == GOSSIP_PEER_ALIVE;
@@ -222,7 +220,7 @@ void traffic_require_idle(struct campaign *campaign)
     virtual_network_stats(world_network(world), &before);
     world_run(world, IDLE_MS);
     virtual_network_stats(world_network(world), &after);
-    allowed += least(count_seeks(world, &(uint64_t){0}) - seeks, seeks_allowed);
+    allowed += least(count_seeks(world, &(uint64_t){}) - seeks, seeks_allowed);
     /* Two nodes that meet for the first time have news to save, so the cluster was not idle. */
     if (count_meetings(world) > meetings) {
         traffic_require_idle(campaign);

@@ -4,7 +4,7 @@
 
 #include "cmd/base/allocate.h"
 
-enum { KEPT = 4 };
+constexpr int KEPT = 4;
 
 /* Limited members may write the keys that begin with k0. */
 #define COUNTER "k0sum"
@@ -61,7 +61,7 @@ static const char *keep(struct writers *writers, struct tokens *tokens, char *te
 
     while (place + 1 < KEPT && below(writers, 3) == 0)
         place++;
-    if (text != NULL) {
+    if (text != nullptr) {
         free(tokens->texts[place]);
         tokens->texts[place] = text;
     }
@@ -87,14 +87,14 @@ static void read_prefix(struct writers *writers, unsigned node)
     query.with_deletes = below(writers, 2) == 0;
     if (below(writers, 2) == 0)
         query.after = world_key(below(writers, writers->plan->options.keys), after);
-    world_read(writers->world, node, &query, NULL);
+    world_read(writers->world, node, &query, nullptr);
 }
 
 void writers_read_counts(struct writers *writers, unsigned node)
 {
     if (writers->plan->addition_percent == 0)
         return;
-    world_read_sum(writers->world, node, COUNTER, &(int64_t){0}, &(int){0});
+    world_read_sum(writers->world, node, COUNTER, &(int64_t){}, &(int){});
     world_check_census(writers->world, node);
 }
 
@@ -124,7 +124,7 @@ static const char *draw_context(struct writers *writers, unsigned node, unsigned
     case 1:
         return writers->contexts[key].texts[below(writers, KEPT)];
     default:
-        return NULL;
+        return nullptr;
     }
 }
 
@@ -136,7 +136,7 @@ static const char *draw_cursor(struct writers *writers, unsigned node)
     case 1:
         return writers->cursors.texts[below(writers, KEPT)];
     default:
-        return NULL;
+        return nullptr;
     }
 }
 
@@ -170,9 +170,9 @@ bool writers_publish(struct writers *writers, unsigned node, const void *payload
     }
     if (happens(writers, writers->plan->received_percent))
         publication.received_by = 1 + below(writers, 2);
-    if (publication.key == NULL || !happens(writers, writers->plan->condition_percent))
+    if (publication.key == nullptr || !happens(writers, writers->plan->condition_percent))
         publication.seen = draw_cursor(writers, node);
-    else if (publication.context != NULL)
+    else if (publication.context != nullptr)
         publication.condition = GOSSIP_IF_UNCHANGED;
     else if (!publication.deletes)
         publication.condition = GOSSIP_IF_ABSENT;

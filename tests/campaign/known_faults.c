@@ -154,7 +154,7 @@ static bool false_addresses_are_soon_forgotten(struct story *story)
 {
     struct world *world = story_begin_with(story, 3, &(struct world_options){.rogue = &rogue_ops});
 
-    site_connect(world, &access_profiles[ACCESS_2G], &(struct virtual_access){0});
+    site_connect(world, &access_profiles[ACCESS_2G], &(struct virtual_access){});
     world_go_wrong(world, &(struct world_wrongs){.kinds = 1 << WRONG_ADDRESSES, .every_ms = 1000});
     world_run(world, 10 * (uint64_t)STORY_MINUTE_MS);
     world_go_wrong(world, &(struct world_wrongs){.every_ms = 1000});
@@ -173,7 +173,8 @@ static bool catch_up_passes_a_policer(struct story *story)
 /* The line could carry a copy for each node beyond it in nine minutes. */
 static bool burst_passes_a_shared_line(struct story *story)
 {
-    enum { NODES = 24, SHARING = 8 };
+    constexpr int NODES = 24;
+    constexpr int SHARING = 8;
     static const char payload[24000];
     struct world *world = story_begin(story, NODES);
     struct virtual_access line = access_profiles[ACCESS_2G];
@@ -226,7 +227,7 @@ static bool small_stores_pass_on_their_own_events(struct story *story)
 /* The hub's line could carry the records of all members for all spokes in half a minute. */
 static bool spokes_meet_behind_a_narrow_hub(struct story *story)
 {
-    enum { NODES = 64 };
+    constexpr int NODES = 64;
     struct world *world = story_begin_with(story, NODES, &(struct world_options){.stopped = true});
 
     virtual_network_set_access(
@@ -255,7 +256,8 @@ static bool moved_nodes_have_met(struct world *world)
 
 static bool moved_nodes_meet_among_lapses(struct story *story)
 {
-    enum { NODES = 24, SWAPS = 5 };
+    constexpr int NODES = 24;
+    constexpr int SWAPS = 5;
     struct world *world = story_begin_with(story, NODES, &(struct world_options){.stopped = true});
 
     for (unsigned i = 0; i < NODES; i++) {
@@ -322,7 +324,7 @@ static bool far_member_is_back_after_lost_reports(struct story *story)
     assert_true(world_run_until(world, is_far_member_absent, STORY_HOUR_MS));
     world_run(world, 20 * (uint64_t)STORY_MINUTE_MS); /* The questions get rare. */
     assert_true(is_far_member_absent(world));
-    world_set_tap(world, NULL, NULL);
+    world_set_tap(world, nullptr, nullptr);
     return world_run_until(world, is_far_member_back, 5 * (uint64_t)STORY_MINUTE_MS);
 }
 
@@ -351,7 +353,7 @@ static bool pruned_delete_outlasts_an_old_branch(struct story *story)
 {
     struct world *world = story_prune_two_branches(story, "other");
 
-    story_puts(world, BRANCHES_WRITER, NULL);
+    story_puts(world, BRANCHES_WRITER, nullptr);
     story_take_floor_of_shop(world);
     assert_string_equal(story_values(world, BRANCHES_SHOP), "");
     return story_values(world, BRANCHES_OFFICE)[0] == '\0';
@@ -359,7 +361,7 @@ static bool pruned_delete_outlasts_an_old_branch(struct story *story)
 
 static bool put_outlasts_a_branch_without_values(struct story *story)
 {
-    struct world *world = story_prune_two_branches(story, NULL);
+    struct world *world = story_prune_two_branches(story, nullptr);
 
     story_take_floor_of_shop(world);
     assert_string_equal(story_values(world, BRANCHES_SHOP), "on");

@@ -5,8 +5,6 @@
 #ifndef TESTS_CAMPAIGN_LAYOUT_H
 #define TESTS_CAMPAIGN_LAYOUT_H
 
-#include <stdbool.h>
-
 enum layout_kind {
     LAYOUT_MESH,  /* All hear each other. */
     LAYOUT_STAR,  /* A node hears its parent and its children. The first node is the parent, */

@@ -8,29 +8,28 @@
 #include "cmd/base/allocate.h"
 #include "gossip/base/splitmix.h"
 
-enum {
-    SECOND_MS = 1000,
-    HOUR_MS = 3600 * SECOND_MS,
-    PERCENT = 10000, /* In millionths. */
-    NODES_MAX = 30,
-    /* The most deliveries in a run, because they decide how long it takes. */
-    DELIVERIES_MAX = 8000,
-    BYTES_MAX = 4 << 20,
-    /* A heavy run has few nodes that write much. Its runs of events are longer than a window, and
-     * have seals because of their size. */
-    HEAVY_NODES_MAX = 4,
-    HEAVY_EVENTS_MIN = 400,
-    HEAVY_BYTES_MAX = 16 << 20,
-    /* An address that does not answer gets a hello every minute, and a peer in step is asked every
-     * half minute. The rest of the time is for fetching. */
-    QUIET_MS = 240 * SECOND_MS,
-    /* Events that nodes may write each minute beside those that are drawn first. */
-    SPARE_EVENTS = 50,
-    BUDGET_MINUTES = 10, /* An unused budget adds up to so many minutes' worth. */
-    WRONG_EPOCHS_MAX = 40,
-    FLUSHES_MAX = 200, /* Of all indexes of keys in a run, roughly, because each is a commit. */
-    SEALS_BUDGET = 10, /* A minute. Honest nodes need none. */
-};
+constexpr int SECOND_MS = 1000;
+constexpr int HOUR_MS = 3600 * SECOND_MS;
+constexpr int PERCENT = 10000; /* In millionths. */
+constexpr int NODES_MAX = 30;
+/* The most deliveries in a run, because they decide how long it takes. */
+constexpr int DELIVERIES_MAX = 8000;
+constexpr int BYTES_MAX = 4 << 20;
+/* A heavy run has few nodes that write much. Its runs of events are longer than a window, and
+ * have seals because of their size. */
+constexpr int HEAVY_NODES_MAX = 4;
+constexpr int HEAVY_EVENTS_MIN = 400;
+constexpr int HEAVY_BYTES_MAX = 16 << 20;
+/* An address that does not answer gets a hello every minute, and a peer in step is asked every
+ * half minute. The rest of the time is for fetching. */
+constexpr int QUIET_MS = 240 * SECOND_MS;
+/* Events that nodes may write each minute beside those that are drawn first. */
+constexpr int SPARE_EVENTS = 50;
+constexpr int BUDGET_MINUTES = 10; /* An unused budget adds up to so many minutes' worth. */
+constexpr int WRONG_EPOCHS_MAX = 40;
+/* Of all indexes of keys in a run, roughly, because each is a commit. */
+constexpr int FLUSHES_MAX = 200;
+constexpr int SEALS_BUDGET = 10; /* A minute. Honest nodes need none. */
 
 static const char *const names[ACTIONS] = {
     [ACTION_PUBLISH] = "publish",
@@ -294,7 +293,7 @@ void plan_add(struct plan *plan, const struct action *action)
 void plan_clear(struct plan *plan)
 {
     free(plan->actions);
-    *plan = (struct plan){0};
+    *plan = (struct plan){};
 }
 
 /* ---- Drawing. ---- */
@@ -340,7 +339,7 @@ static uint64_t skewed(struct drawing *drawing, uint64_t high)
  * rate. */
 static struct virtual_link draw_link(struct drawing *drawing, bool is_wild)
 {
-    struct virtual_link link = {0};
+    struct virtual_link link = {};
 
     link.latency_ms = (uint32_t)below(drawing, 30);
     link.jitter_ms = (uint32_t)below(drawing, 50);

@@ -8,14 +8,13 @@
 #include "gossip/base/splitmix.h"
 #include "tests/campaign/site.h"
 
-enum {
-    SECOND_MS = 1000,
-    NODES_LEAST = 4, /* A writer, a forwarder, a monitor, and one to replace either. */
-    NODES_USUAL = 10,
-    WRITING_LEAST_MS = 10 * SECOND_MS,
-    WRITING_MOST_MS = 30 * SECOND_MS,
-    BUDGET_ADDED = 200, /* Events a minute, for the steady writers and the measurements. */
-};
+constexpr int SECOND_MS = 1000;
+constexpr int NODES_LEAST = 4; /* A writer, a forwarder, a monitor, and one to replace either. */
+constexpr int NODES_USUAL = 10;
+constexpr int WRITING_LEAST_MS = 10 * SECOND_MS;
+constexpr int WRITING_MOST_MS = 30 * SECOND_MS;
+/* Events a minute, for the steady writers and the measurements. */
+constexpr int BUDGET_ADDED = 200;
 
 static bool one_in(struct splitmix *lots, uint64_t number)
 {
@@ -121,7 +120,7 @@ static void draw_lies(struct plan *plan, struct splitmix *lots)
         if (plan->actions[i].kind == ACTION_WRONG)
             plan->actions[i].wrongs.kinds |= 1U << WRONG_FORWARDS;
     }
-    if (plan->is_joint || (plan->options.rogue == NULL && !one_in(lots, 4)))
+    if (plan->is_joint || (plan->options.rogue == nullptr && !one_in(lots, 4)))
         return;
     plan->options.rogue = &rogue_ops;
     action.wrongs.every_ms = (uint32_t)splitmix_between(lots, 50, 500);

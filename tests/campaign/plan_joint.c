@@ -11,18 +11,16 @@
 #include "gossip/base/splitmix.h"
 #include "gossip/membership.h"
 
-enum {
-    SECOND_MS = 1000,
-    NODES_USUAL = 6,
-    NODES_MAX = 100,
-    LINE_MAX_NODES = 9,
-    GUESTS_MAX = 3,
-    FAULTS_MAX = 60, /* Actions that stay of the plan with retention. */
-    STORE_MAX_EVERY = 16,
-    STORE_MAX_REST = 13, /* The seeds with this remainder have --store-max. */
-    FULL_EVERY = 11,     /* One seed in so many leaves a node full. */
-    WILD_MS = 300 * SECOND_MS,
-};
+constexpr int SECOND_MS = 1000;
+constexpr int NODES_USUAL = 6;
+constexpr int NODES_MAX = 100;
+constexpr int LINE_MAX_NODES = 9;
+constexpr int GUESTS_MAX = 3;
+constexpr int FAULTS_MAX = 60; /* Actions that stay of the plan with retention. */
+constexpr int STORE_MAX_EVERY = 16;
+constexpr int STORE_MAX_REST = 13; /* The seeds with this remainder have --store-max. */
+constexpr int FULL_EVERY = 11;     /* One seed in so many leaves a node full. */
+constexpr int WILD_MS = 300 * SECOND_MS;
 
 struct drawing {
     struct plan *plan;

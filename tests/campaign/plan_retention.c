@@ -6,7 +6,7 @@
 #include "gossip/base/least.h"
 #include "gossip/base/splitmix.h"
 
-enum { SECOND_MS = 1000 };
+constexpr int SECOND_MS = 1000;
 
 static bool one_in(struct splitmix *lots, uint64_t number)
 {

@@ -10,7 +10,8 @@
 #include "gossip/base/splitmix.h"
 #include "gossip/format/datagram.h"
 
-enum { LOSSES_MAX = 6, LOOKS_MAX = 40 };
+constexpr int LOSSES_MAX = 6;
+constexpr int LOOKS_MAX = 40;
 
 static bool one_in(struct splitmix *lots, uint64_t number)
 {

@@ -7,7 +7,11 @@
 
 #include "gossip/base/splitmix.h"
 
-enum { SECOND_MS = 1000, MEET_MS = 10000, TURN_MS = 60, TURNS = 400, KILLS = 3 };
+constexpr int SECOND_MS = 1000;
+constexpr int MEET_MS = 10000;
+constexpr int TURN_MS = 60;
+constexpr int TURNS = 400;
+constexpr int KILLS = 3;
 
 static void add(struct plan *plan, uint64_t at_ms, enum action_kind kind, uint64_t node)
 {

@@ -12,14 +12,12 @@
 #include "gossip/sync/send/flow.h"
 #include "tests/campaign/rogue_state.h"
 
-enum {
-    ROGUE_PORT = 6001,
-    FLOODED = 16,    /* Events that it writes at once. */
-    PUSHED_MAX = 32, /* Events that it tells at once. */
-    EMPTY_PARTS = 1000000,
-    TOLD_OF = 20, /* Addresses in one message. */
-    RECEIVED = 16,
-};
+constexpr int ROGUE_PORT = 6001;
+constexpr int FLOODED = 16;    /* Events that it writes at once. */
+constexpr int PUSHED_MAX = 32; /* Events that it tells at once. */
+constexpr int EMPTY_PARTS = 1000000;
+constexpr int TOLD_OF = 20; /* Addresses in one message. */
+constexpr int RECEIVED = 16;
 
 static const char *const names[WRONGS] = {
     [WRONG_EVENTS] = "events",       [WRONG_EPOCHS] = "epochs",       [WRONG_WAITING] = "waiting",
@@ -55,14 +53,14 @@ static struct rogue *rogue_create(struct world *world, unsigned host)
     rogue->address.ip[13] = 1;
     rogue->address.ip[15] = 1;
     rogue->ties = room_new(host * sizeof(*rogue->ties));
-    if (world->checker != NULL)
+    if (world->checker != nullptr)
         checker_add_liar(world->checker, host, rogue->identity);
     return rogue;
 }
 
 static void rogue_destroy(struct rogue *rogue)
 {
-    if (rogue->transport != NULL)
+    if (rogue->transport != nullptr)
         rogue->transport->ops->close(rogue->transport);
     for (size_t i = 0; i < rogue->author_count; i++)
         rogue_clear_author(&rogue->authors[i]);
@@ -81,14 +79,14 @@ void world_go_wrong(struct world *world, const struct world_wrongs *wrongs)
 
     rogue->wrongs = *wrongs;
     rogue->wake_ms = is_silent ? UINT64_MAX : rogue->world->now_ms;
-    if (is_silent && rogue->transport != NULL) {
+    if (is_silent && rogue->transport != nullptr) {
         rogue->transport->ops->close(rogue->transport);
-        rogue->transport = NULL;
+        rogue->transport = nullptr;
     }
-    if (!is_silent && rogue->transport == NULL) {
+    if (!is_silent && rogue->transport == nullptr) {
         rogue->transport =
             virtual_network_open(rogue->world->network, rogue->host, &rogue->address);
-        if (rogue->transport == NULL)
+        if (rogue->transport == nullptr)
             abort();
     }
     world_narrate(world, "a member goes wrong: %x, every %" PRIu32 " ms", wrongs->kinds,
@@ -107,7 +105,7 @@ static uint64_t rogue_due(const struct rogue *rogue)
 
 struct rogue_stats rogue_stats(const struct world *world)
 {
-    return world->rogue != NULL ? world->rogue->stats : (struct rogue_stats){0};
+    return world->rogue != nullptr ? world->rogue->stats : (struct rogue_stats){};
 }
 
 static uint64_t below(struct rogue *rogue, uint64_t bound)
@@ -190,7 +188,7 @@ static bool push(struct rogue *rogue, unsigned node)
 
         if (first > author->count)
             continue;
-        rogue_push(rogue, node, author, first, last < author->count ? last : author->count, NULL,
+        rogue_push(rogue, node, author, first, last < author->count ? last : author->count, nullptr,
                    false);
         return true;
     }
@@ -210,7 +208,7 @@ static bool flood(struct rogue *rogue, unsigned node)
     struct rogue_author *author = rogue->author_count > 0 ? &rogue->authors[0] : add_epoch(rogue);
 
     for (unsigned i = 0; i < FLOODED && rogue->published < rogue->wrongs.events_max; i++) {
-        rogue_write(rogue, author, rogue->wrongs.size, NULL);
+        rogue_write(rogue, author, rogue->wrongs.size, nullptr);
         rogue->published++;
     }
     return push(rogue, node);
@@ -219,7 +217,7 @@ static bool flood(struct rogue *rogue, unsigned node)
 static bool open_epoch(struct rogue *rogue, unsigned node)
 {
     if (rogue->author_count < rogue->wrongs.epochs_max)
-        rogue_write(rogue, add_epoch(rogue), 1, NULL);
+        rogue_write(rogue, add_epoch(rogue), 1, nullptr);
     return rogue->author_count > 0 && push(rogue, node);
 }
 
@@ -240,7 +238,7 @@ static struct rogue_author *write_waiting(struct rogue *rogue)
 
 static bool tell_waiting(struct rogue *rogue, unsigned node)
 {
-    rogue_push(rogue, node, write_waiting(rogue), 1, 1, NULL, false);
+    rogue_push(rogue, node, write_waiting(rogue), 1, 1, nullptr, false);
     return true;
 }
 
@@ -251,7 +249,7 @@ static bool forge(struct rogue *rogue, unsigned node)
     struct gossip_author honest;
     bool as_honest = below(rogue, 2) == 0 && choose_honest(rogue, &honest);
 
-    rogue_push(rogue, node, author, 1, 1, as_honest ? honest.id : NULL, true);
+    rogue_push(rogue, node, author, 1, 1, as_honest ? honest.id : nullptr, true);
     return true;
 }
 
@@ -367,7 +365,7 @@ static bool claim(struct rogue *rogue, unsigned node)
  * from there. */
 static bool mislead(struct rogue *rogue, unsigned node)
 {
-    enum { ENTRY = GOSSIP_ID_SIZE + ADDRESS_SIZE };
+    constexpr int ENTRY = GOSSIP_ID_SIZE + ADDRESS_SIZE;
     uint8_t entries[TOLD_OF * ENTRY];
     const struct wire_addresses addresses = {.entries = {entries, sizeof(entries)}};
     uint8_t message[GOSSIP_PLAIN_MAX];
@@ -491,7 +489,7 @@ static void hear_welcome(struct rogue *rogue, unsigned node, const struct gossip
 
     if (greeting_open(rogue->world->crypto, rogue->identity->gate, DATAGRAM_WELCOME, datagram->data,
                       datagram->size, arena, &greeting) != GOSSIP_DATAGRAM_ACCEPTED ||
-        greeting.message.token == NULL || greeting.message.echo == NULL ||
+        greeting.message.token == nullptr || greeting.message.echo == nullptr ||
         memcmp(greeting.message.echo, rogue->ties[node].nonce, GOSSIP_NONCE_SIZE) != 0)
         return;
     rogue_fill(rogue, exchange, sizeof(exchange));
@@ -541,7 +539,7 @@ static void rogue_hear(struct rogue *rogue)
     struct gossip_datagram datagrams[RECEIVED];
     int count;
 
-    while (rogue->transport != NULL &&
+    while (rogue->transport != nullptr &&
            (count = rogue->transport->ops->receive(rogue->transport, datagrams, RECEIVED)) > 0) {
         for (int i = 0; i < count; i++) {
             unsigned node = sender_of(rogue, &datagrams[i]);

@@ -37,7 +37,7 @@ bool rogue_confirm(struct rogue *rogue, unsigned number)
         if (digest_shows(author))
             receipt.size += digest_entry_write(node->crypto, bytes, author, bytes + receipt.size);
     }
-    if (rogue->world->checker != NULL)
+    if (rogue->world->checker != nullptr)
         checker_note_false_receipt(rogue->world->checker, number);
     rogue_say(rogue, number, MESSAGE_RECEIPT, bytes, receipt.size);
     return true;
@@ -85,7 +85,7 @@ static void spoil(struct rogue *rogue, const struct writer *whole, struct writer
         bool is_value = item.kind == PAGE_VALUE && excerpt_read(item.bytes, item.size, &value);
 
         if (flaw == FLAW_WITHHELD && is_hit && is_value) {
-            if (rogue->world->checker != NULL)
+            if (rogue->world->checker != nullptr)
                 checker_withheld(rogue->world->checker, value.author, value.seq);
             continue;
         }
@@ -106,9 +106,9 @@ void rogue_give_page(struct rogue *rogue, unsigned node, struct reader ask)
 {
     uint64_t request = read_fixed(&ask, 8);
     uint8_t hash[PAGE_HASH_SIZE];
-    struct writer whole = {0};
-    struct writer page = {0};
-    struct query query = {0};
+    struct writer whole = {};
+    struct writer page = {};
+    struct query query = {};
 
     read_bytes(&ask, 2 + 8); /* It sends all chunks, whichever are wanted. */
     if (!ask.failed && query_read(ask.data + ask.offset, ask.size - ask.offset, &query)) {
@@ -129,7 +129,7 @@ void rogue_give_page(struct rogue *rogue, unsigned node, struct reader ask)
         write_bytes(&message, hash, sizeof(hash));
         write_fixed(&message, page.size, 4);
         write_fixed(&message, at / PAGE_CHUNK, 2);
-        assert(page.data != NULL);
+        assert(page.data != nullptr);
         write_bytes(&message, page.data + at,
                     page.size - at < PAGE_CHUNK ? page.size - at : PAGE_CHUNK);
         rogue_say(rogue, node, MESSAGE_PAGE, bytes, message.size);

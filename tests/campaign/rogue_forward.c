@@ -10,7 +10,8 @@
 #include "gossip/library/service.h"
 #include "gossip/sync/send/fitness.h"
 
-enum { MESSAGE_SIZE = 2 + GOSSIP_ID_SIZE + 8, FLOODED = 8 };
+constexpr int MESSAGE_SIZE = 2 + GOSSIP_ID_SIZE + 8;
+constexpr int FLOODED = 8;
 
 static uint64_t below(struct rogue *rogue, uint64_t bound)
 {

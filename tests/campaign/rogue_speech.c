@@ -10,10 +10,8 @@
 #include "gossip/base/bytes.h"
 #include "gossip/library/service.h"
 
-enum {
-    PART_SIZE = 700,
-    FRAME_SIZE = 128, /* What an event takes beside its payload, at most. */
-};
+constexpr int PART_SIZE = 700;
+constexpr int FRAME_SIZE = 128; /* What an event takes beside its payload, at most. */
 
 void rogue_fill(struct rogue *rogue, uint8_t *bytes, size_t size)
 {
@@ -41,7 +39,7 @@ void rogue_write_hello(struct rogue *rogue, unsigned node, uint8_t ret_data[GOSS
         .nonce = tie->nonce};
 
     rogue_fill(rogue, tie->nonce, sizeof(tie->nonce));
-    greeting_write(rogue->world->crypto, identity, DATAGRAM_HELLO, &hello, NULL, ret_data);
+    greeting_write(rogue->world->crypto, identity, DATAGRAM_HELLO, &hello, nullptr, ret_data);
 }
 
 static const uint8_t *key_for(struct rogue *rogue, unsigned node)
@@ -95,8 +93,8 @@ void rogue_say_digest(struct rogue *rogue, unsigned node, struct wire_digest *di
     rogue_fill(rogue, root, sizeof(root));
     digest->root = digest->records_root = root;
     /* It claims the node's records, or the node would take none of its events. */
-    if (gossip != NULL) {
-        digest_roots(rogue->world->crypto, digest->exchange, (uint8_t[GOSSIP_HASH_SIZE]){0},
+    if (gossip != nullptr) {
+        digest_roots(rogue->world->crypto, digest->exchange, (uint8_t[GOSSIP_HASH_SIZE]){},
                      gossip->node->records.hash, &roots);
         digest->records_root = roots.records_root;
     }
@@ -117,10 +115,10 @@ void rogue_open_epoch(struct rogue *rogue, struct rogue_author *ret_author)
 {
     struct checker *checker = rogue->world->checker;
 
-    *ret_author = (struct rogue_author){0};
+    *ret_author = (struct rogue_author){};
     rogue_fill(rogue, ret_author->epoch, sizeof(ret_author->epoch));
     author_id(rogue->world->crypto, rogue->identity->key, ret_author->epoch, ret_author->id);
-    if (checker != NULL)
+    if (checker != nullptr)
         ret_author->number =
             checker_opened(checker, rogue->host, ret_author->id, ret_author->epoch);
 }
@@ -130,7 +128,7 @@ void rogue_clear_author(struct rogue_author *author)
     for (size_t i = 0; i < author->count; i++)
         free(author->events[i].body);
     free(author->events);
-    *author = (struct rogue_author){0};
+    *author = (struct rogue_author){};
 }
 
 /* Stamps grow, as those of honest nodes do. */
@@ -151,8 +149,8 @@ static size_t write_body(struct rogue *rogue, uint8_t *body, size_t capacity, si
     write_fixed(&writer, next_stamp(rogue), 8);
     write_varint(&writer, GOSSIP_EVENT_APPLICATION);
     write_varint(&writer, 0); /* Of the authors that it has named before none has moved, ... */
-    write_varint(&writer, waits_for != NULL);
-    if (waits_for != NULL) { /* ... and this one is new. */
+    write_varint(&writer, waits_for != nullptr);
+    if (waits_for != nullptr) { /* ... and this one is new. */
         write_bytes(&writer, waits_for, GOSSIP_ID_SIZE);
         write_varint(&writer, 1);
     }
@@ -179,7 +177,7 @@ void rogue_write(struct rogue *rogue, struct rogue_author *author, size_t size,
 {
     const struct chain_owner owner = {rogue->identity->cluster, rogue->identity->key,
                                       author->epoch};
-    bool may_have_key = rogue->world->options.keys > 0 && waits_for == NULL;
+    bool may_have_key = rogue->world->options.keys > 0 && waits_for == nullptr;
     size_t capacity = size + FRAME_SIZE + (may_have_key ? ROGUE_KEY_ROOM : 0);
     struct rogue_event *event;
     struct frame frame;
@@ -201,7 +199,7 @@ void rogue_write(struct rogue *rogue, struct rogue_author *author, size_t size,
     if (!frame_read(event->body, event->size, &frame))
         abort();
     chain_advance(&event->chain, rogue->world->crypto, &owner, event->body, event->size, &frame);
-    if (rogue->world->checker != NULL && waits_for == NULL)
+    if (rogue->world->checker != nullptr && waits_for == nullptr)
         event->number = tell_checker(rogue, author, event);
     author->count++;
 }
@@ -210,7 +208,7 @@ void rogue_write(struct rogue *rogue, struct rogue_author *author, size_t size,
 static uint8_t *write_stream(const struct rogue_author *author, uint64_t first, uint64_t last,
                              uint32_t *ret_size)
 {
-    struct writer writer = {0};
+    struct writer writer = {};
 
     for (uint64_t seq = first; seq <= last; seq++)
         writer.capacity += author->events[seq - 1].size + VARINT_MAX_SIZE;
@@ -241,15 +239,15 @@ void rogue_push(struct rogue *rogue, unsigned node, const struct rogue_author *a
         uint32_t left = size - offset;
         bool is_last = left <= PART_SIZE;
         struct wire_part part = {.run = {.present = true,
-                                         .author = as != NULL ? as : author->id,
+                                         .author = as != nullptr ? as : author->id,
                                          .first = first,
                                          .last = last,
                                          .size = size,
                                          .offset = offset,
-                                         .previous = offset == 0 ? previous : NULL,
+                                         .previous = offset == 0 ? previous : nullptr,
                                          .data = {stream + offset, is_last ? left : PART_SIZE},
-                                         .seal = is_last ? seal : NULL,
-                                         .has_introduction = offset == 0 && as == NULL}};
+                                         .seal = is_last ? seal : nullptr,
+                                         .has_introduction = offset == 0 && as == nullptr}};
         uint8_t message[GOSSIP_PLAIN_MAX];
 
         part.run.introduction = (struct wire_introduction){

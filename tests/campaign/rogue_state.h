@@ -12,7 +12,8 @@
 #include "gossip/base/splitmix.h"
 #include "tests/campaign/rogue.h"
 
-enum { ROGUE_RECORDED = 64, ROGUE_WAITING = 512 };
+constexpr int ROGUE_RECORDED = 64;
+constexpr int ROGUE_WAITING = 512;
 
 /* What it knows of one node. */
 struct rogue_tie {
@@ -104,7 +105,7 @@ void rogue_write(struct rogue *rogue, struct rogue_author *author, size_t size,
 
 /* May turn body, the next event of author, into a put or a delete. Adds at most ROGUE_KEY_ROOM
  * bytes. */
-enum { ROGUE_KEY_ROOM = 3000 };
+constexpr int ROGUE_KEY_ROOM = 3000;
 void rogue_add_key(struct rogue *rogue, const struct rogue_author *author, struct writer *body);
 
 /* Tells node events first to last of author; as, if not NULL, is whose they are said to be, and

@@ -6,7 +6,9 @@
 #include "cmd/sim/world/world_state.h"
 
 /* The first byte of a field: its number and its type. */
-enum { KEY_BYTES = 1 << 3 | 2, KEY_NUMBER = 1 << 3, BESIDE_BYTES = 5 << 3 | 2 };
+constexpr int KEY_BYTES = 1 << 3 | 2;
+constexpr int KEY_NUMBER = 1 << 3;
+constexpr int BESIDE_BYTES = 5 << 3 | 2;
 
 static size_t below(struct rogue *rogue, size_t bound)
 {
@@ -62,7 +64,7 @@ static void write_key(struct rogue *rogue, struct writer *writer)
 static void write_beside(struct rogue *rogue, const struct rogue_author *author,
                          struct writer *writer)
 {
-    uint8_t hashes[GOSSIP_BESIDE_MAX + 2][BESIDE_HASH_SIZE] = {{0}};
+    uint8_t hashes[GOSSIP_BESIDE_MAX + 2][BESIDE_HASH_SIZE] = {{}};
     size_t count = below(rogue, 16) == 0 ? GOSSIP_BESIDE_MAX + 1 : below(rogue, 8);
     size_t rest = below(rogue, 4) == 0 ? below(rogue, BESIDE_HASH_SIZE) : 0;
 

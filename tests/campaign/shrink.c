@@ -23,7 +23,7 @@ static void run_child(const struct plan *plan, int pipe_end)
     const char *from = (const char *)&result.violation;
     size_t left = sizeof(result.violation);
 
-    campaign_run(plan, NULL, NULL, &result);
+    campaign_run(plan, nullptr, nullptr, &result);
     while (left > 0) {
         ssize_t written = write(pipe_end, from, left);
 
@@ -46,7 +46,7 @@ bool shrink_try(const struct plan *plan, struct violation *ret_violation)
 
     if (pipe(ends) < 0)
         return false;
-    fflush(NULL);
+    fflush(nullptr);
     child = fork();
     if (child < 0) {
         close(ends[0]);
@@ -100,7 +100,7 @@ static void tell(struct shrinking *shrinking, const char *what)
 {
     char line[160];
 
-    if (shrinking->progress == NULL)
+    if (shrinking->progress == nullptr)
         return;
     snprintf(line, sizeof(line), "%s: %zu actions, %u nodes, %" PRIu64 " ms are left", what,
              actions_left(shrinking->plan), shrinking->plan->options.nodes,
@@ -146,7 +146,7 @@ static bool drop_range(struct shrinking *shrinking, size_t start, size_t count, 
     size_t place = 0;
     bool any = false;
 
-    if (dropped == NULL)
+    if (dropped == nullptr)
         return false;
     for (size_t i = 0; i < plan->action_count; i++) {
         struct action *action = &plan->actions[i];

@@ -7,13 +7,11 @@
 #include "cmd/base/allocate.h"
 #include "gossip/library/service.h"
 
-enum {
-    MINUTE_MS = 60000,
-    PATIENCE_MS = 60 * MINUTE_MS,
-    EVENT_HEAD = 13, /* Bytes that a run adds to each payload. */
-    FULL_PART = 1024,
-    FULL_DATAGRAM = 1180 + VIRTUAL_HEADER_SIZE,
-};
+constexpr int MINUTE_MS = 60000;
+constexpr int PATIENCE_MS = 60 * MINUTE_MS;
+constexpr int EVENT_HEAD = 13; /* Bytes that a run adds to each payload. */
+constexpr int FULL_PART = 1024;
+constexpr int FULL_DATAGRAM = 1180 + VIRTUAL_HEADER_SIZE;
 
 uint64_t site_needed(uint64_t count, uint64_t size)
 {
@@ -139,7 +137,7 @@ struct site_figures site_write(struct world *world, const struct site_writing *w
     uint64_t begun_ms = world_now(world);
     struct delays delays = {.world = world, .first_ms = begun_ms + writing->skipped_ms};
     uint8_t *payload = room_new(writing->size);
-    struct loads before = {0};
+    struct loads before = {};
     struct site_figures figures;
     uint64_t counted = 0;
 
@@ -157,7 +155,7 @@ struct site_figures site_write(struct world *world, const struct site_writing *w
     }
     figures = finish(world, before, site_needed(counted, writing->size), true);
     world_run(world, 1);
-    world_set_application(world, NULL, NULL);
+    world_set_application(world, nullptr, nullptr);
     if (delays.count > 0) {
         qsort(delays.items, delays.count, sizeof(*delays.items), compare);
         figures.median_ms = delays.items[delays.count / 2];

@@ -1,6 +1,7 @@
 #include "tests/campaign/spreading.h"
 
-enum { EVENTS = 4, PAUSE_MS = 1000 };
+constexpr int EVENTS = 4;
+constexpr int PAUSE_MS = 1000;
 
 static const struct {
     const char *name;

@@ -13,7 +13,7 @@
 
 #include "cmd/sim/world/trace.h"
 
-enum { SEEDS = 2000 };
+constexpr int SEEDS = 2000;
 
 static const struct plan_faults usual = {.restores = true,
                                          .copies = true,
@@ -55,18 +55,28 @@ static uint64_t trace_plan(const struct plan *plan)
 {
     const struct world_options *options = &plan->options;
     const uint64_t shape[] = {
-        options->seed,          options->nodes,
-        options->nodes_max,     options->store,
-        options->crypto,        options->period_ms,
-        options->payload_max,   options->fanout,
-        options->choice,        options->unconnected,
-        options->unchecked,     options->stopped,
-        options->examine_every, options->counted,
-        plan->action_count,     plan->wild_ms,
-        plan->quiet_ms,         plan->late_joiner,
-        options->rogue != NULL, options->budgets[GOSSIP_BUDGET_EVENTS],
+        options->seed,
+        options->nodes,
+        options->nodes_max,
+        options->store,
+        options->crypto,
+        options->period_ms,
+        options->payload_max,
+        options->fanout,
+        options->choice,
+        options->unconnected,
+        options->unchecked,
+        options->stopped,
+        options->examine_every,
+        options->counted,
+        plan->action_count,
+        plan->wild_ms,
+        plan->quiet_ms,
+        plan->late_joiner,
+        options->rogue != nullptr,
+        options->budgets[GOSSIP_BUDGET_EVENTS],
     };
-    struct trace trace = {0};
+    struct trace trace = {};
 
     trace_bytes(&trace, shape, sizeof(shape));
     trace_link(&trace, &plan->links);
@@ -109,9 +119,8 @@ static uint64_t trace_seed(uint64_t seed, const struct plan_faults *faults)
     return hash;
 }
 
-static void test_one_seed_one_plan(void **state)
+static void test_one_seed_one_plan(void **)
 {
-    (void)state;
     for (uint64_t seed = 0; seed < SEEDS / 4; seed++) {
         assert_true(trace_seed(seed, &usual) == trace_seed(seed, &usual));
         assert_true(trace_seed(seed, &all) == trace_seed(seed, &all));
@@ -120,13 +129,12 @@ static void test_one_seed_one_plan(void **state)
 }
 
 /* Most seeds have values, and keep their actions. */
-static void test_values_change_no_action(void **state)
+static void test_values_change_no_action(void **)
 {
     struct plan_faults faults = all;
     unsigned with_keys = 0;
     unsigned with_small_index = 0;
 
-    (void)state;
     faults.values = true;
     for (uint64_t seed = 0; seed < 200; seed++) {
         struct plan plan;
@@ -141,11 +149,10 @@ static void test_values_change_no_action(void **state)
     assert_in_range(with_small_index, 60, 120);
 }
 
-static void test_times_ascend(void **state)
+static void test_times_ascend(void **)
 {
     unsigned nights = 0;
 
-    (void)state;
     for (uint64_t seed = 0; seed < SEEDS; seed++) {
         struct plan plan;
         bool early = true;
@@ -207,7 +214,7 @@ static void count_link(struct drawn *drawn, const struct virtual_link *link)
 
 static void draw_all(const struct plan_faults *faults, struct drawn *ret_drawn)
 {
-    struct drawn drawn = {0};
+    struct drawn drawn = {};
 
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         struct plan plan;
@@ -248,11 +255,10 @@ static bool is_off(enum action_kind kind)
     return kind == ACTION_MOVE || kind >= ACTION_PRUNE;
 }
 
-static void test_everything_comes_up(void **state)
+static void test_everything_comes_up(void **)
 {
     struct drawn drawn;
 
-    (void)state;
     draw_all(&usual, &drawn);
     for (enum action_kind kind = ACTION_PUBLISH; kind < ACTIONS; kind++) {
         if (is_off(kind) != (drawn.kinds[kind] == 0))
@@ -269,7 +275,7 @@ static void test_everything_comes_up(void **state)
     assert_true(drawn.old > 0);
 }
 
-static void test_capabilities_switch_faults_on(void **state)
+static void test_capabilities_switch_faults_on(void **)
 {
     static const struct plan_faults moves = {.moves = true};
     static const struct plan_faults restores = {.restores = true};
@@ -278,7 +284,6 @@ static void test_capabilities_switch_faults_on(void **state)
     struct drawn drawn;
     const struct plan_faults every = with_retention(all);
 
-    (void)state;
     draw_all(&every, &drawn);
     require_all(drawn.kinds, ACTION_DIE); /* The rest comes with plan_restorable(). */
     draw_all(&moves, &drawn);
@@ -297,15 +302,14 @@ static void test_capabilities_switch_faults_on(void **state)
 
 /* A swarm keeps the actions of its plan in their order, and draws each of its parts in some runs.
  */
-static void test_a_swarm_only_adds(void **state)
+static void test_a_swarm_only_adds(void **)
 {
-    unsigned added[ACTIONS] = {0};
+    unsigned added[ACTIONS] = {};
     unsigned differing = 0;
-    struct text drawn = {0};
+    struct text drawn = {};
 
-    (void)state;
     for (uint64_t seed = 1; seed <= 100; seed++) {
-        struct text settings[2] = {0};
+        struct text settings[2] = {};
         struct plan plain;
         struct plan swarm;
         size_t kept = 0;
@@ -344,19 +348,18 @@ static void test_a_swarm_only_adds(void **state)
 }
 
 /* In every fifth seed a member goes wrong, in each of the ways, and half of them meet a budget. */
-static void test_members_that_go_wrong(void **state)
+static void test_members_that_go_wrong(void **)
 {
     const struct plan_faults every = with_retention(all);
-    unsigned kinds[WRONGS] = {0};
+    unsigned kinds[WRONGS] = {};
     unsigned rogues = 0;
     unsigned limited = 0;
 
-    (void)state;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         struct plan plan;
 
         plan_draw(&plan, seed, &every);
-        rogues += plan.options.rogue != NULL;
+        rogues += plan.options.rogue != nullptr;
         limited += plan.options.budgets[GOSSIP_BUDGET_EVENTS] > 0;
         for (size_t i = 0; i < plan.action_count; i++) {
             const struct action *action = &plan.actions[i];
@@ -384,11 +387,10 @@ static bool is_same_action(const struct action *a, const struct action *b)
 }
 
 /* What is done to whole disks leaves all else of a seed as it is without. */
-static void test_disks_are_drawn_apart(void **state)
+static void test_disks_are_drawn_apart(void **)
 {
     static const struct plan_faults none = {.moves = false};
 
-    (void)state;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         struct plan with;
         struct plan without;
@@ -411,9 +413,8 @@ static void test_disks_are_drawn_apart(void **state)
 }
 
 /* What must not last is ended by a later action. */
-static void test_what_begins_ends(void **state)
+static void test_what_begins_ends(void **)
 {
-    (void)state;
     for (uint64_t seed = 0; seed < SEEDS; seed++) {
         struct plan plan;
         int open_kills = 0;
@@ -452,7 +453,7 @@ static void test_what_begins_ends(void **state)
     }
 }
 
-static void test_actions_as_text(void **state)
+static void test_actions_as_text(void **)
 {
     static const struct {
         struct action action;
@@ -476,7 +477,6 @@ static void test_actions_as_text(void **state)
          "0.000 s wrong every 20 ms: epochs replays; at most 100 events of 9 bytes, 3 epochs"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         char text[256];
 
@@ -486,12 +486,11 @@ static void test_actions_as_text(void **state)
 }
 
 /* Each has a writer behind a line, and all kinds of plans, aims and lies come up. */
-static void test_access_is_drawn(void **state)
+static void test_access_is_drawn(void **)
 {
     enum { JOINT, PRUNING, PLAIN, SINGLE_COPY, AIMED, LYING, KINDS };
-    unsigned seen[KINDS] = {0};
+    unsigned seen[KINDS] = {};
 
-    (void)state;
     for (uint64_t seed = 1; seed <= 100; seed++) {
         struct plan plan;
         bool has_line = false;
@@ -529,5 +528,5 @@ int main(void)
         cmocka_unit_test(test_access_is_drawn),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

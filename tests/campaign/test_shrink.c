@@ -68,11 +68,10 @@ static void note_progress(void *context, const char *line)
     progress->lines++;
 }
 
-static void test_little_is_left(void **state)
+static void test_little_is_left(void **)
 {
     unsigned shrunk = 0;
 
-    (void)state;
     for (uint64_t seed = 1; seed <= 6; seed++) {
         struct violation violation;
         struct violation again;
@@ -111,13 +110,12 @@ static void test_little_is_left(void **state)
     assert_true(shrunk >= 3);
 }
 
-static void test_tries_are_bounded(void **state)
+static void test_tries_are_bounded(void **)
 {
     struct violation violation;
     struct violation again;
     struct plan plan;
 
-    (void)state;
     for (uint64_t seed = 1;; seed++) {
         draw_with_crash(&plan, seed);
         assert_true(shrink_try(&plan, &violation));
@@ -125,36 +123,34 @@ static void test_tries_are_bounded(void **state)
             break;
         plan_clear(&plan);
     }
-    assert_int_equal(shrink_plan(&plan, violation.invariant, 0, NULL, NULL), 0);
-    assert_int_equal(shrink_plan(&plan, violation.invariant, 7, NULL, NULL), 7);
+    assert_int_equal(shrink_plan(&plan, violation.invariant, 0, nullptr, nullptr), 0);
+    assert_int_equal(shrink_plan(&plan, violation.invariant, 7, nullptr, nullptr), 7);
     assert_true(shrink_try(&plan, &again));
     assert_int_equal(again.invariant, violation.invariant);
     plan_clear(&plan);
 }
 
 /* What fails in another way does not count: nothing is left out for it. */
-static void test_another_invariant_is_no_reason(void **state)
+static void test_another_invariant_is_no_reason(void **)
 {
     struct violation violation;
     struct plan plan;
     size_t before;
 
-    (void)state;
     draw_with_crash(&plan, 1);
     before = actions_left(&plan);
     assert_true(shrink_try(&plan, &violation));
     shrink_plan(&plan, violation.invariant == INVARIANT_ORDER ? INVARIANT_BOUNDS : INVARIANT_ORDER,
-                40, NULL, NULL);
+                40, nullptr, nullptr);
     assert_int_equal(actions_left(&plan), before);
     plan_clear(&plan);
 }
 
-static void test_sound_plan(void **state)
+static void test_sound_plan(void **)
 {
     struct violation violation;
     struct plan plan;
 
-    (void)state;
     plan_draw(&plan, 1, &usual);
     assert_true(shrink_try(&plan, &violation));
     assert_int_equal(violation.invariant, INVARIANT_NONE);
@@ -162,14 +158,13 @@ static void test_sound_plan(void **state)
 }
 
 /* A process that dies has violated something too: such a plan can be shrunk. */
-static void test_crash_is_a_violation(void **state)
+static void test_crash_is_a_violation(void **)
 {
     /* The world asserts against so much. */
     struct action drift = {.kind = ACTION_DRIFT, .offset = 1000000};
     struct violation violation;
     struct plan plan;
 
-    (void)state;
     plan_draw(&plan, 1, &usual);
     drift.at_ms = plan.wild_ms;
     add_sorted(&plan, &drift);
@@ -180,14 +175,13 @@ static void test_crash_is_a_violation(void **state)
 }
 
 /* A run that is over its budget fails at the same time each time, and can be shrunk. */
-static void test_budget_is_a_violation(void **state)
+static void test_budget_is_a_violation(void **)
 {
     struct violation violation;
     struct violation again;
     struct plan plan;
     size_t before;
 
-    (void)state;
     plan_draw(&plan, 1, &usual);
     plan.options.budget.datagrams = 100;
     before = actions_left(&plan);
@@ -196,7 +190,7 @@ static void test_budget_is_a_violation(void **state)
     assert_non_null(strstr(violation.witness, "over its budget of 100 datagrams"));
     assert_true(shrink_try(&plan, &again));
     assert_int_equal(again.time_ms, violation.time_ms);
-    shrink_plan(&plan, violation.invariant, 20, NULL, NULL);
+    shrink_plan(&plan, violation.invariant, 20, nullptr, nullptr);
     assert_true(actions_left(&plan) < before);
     assert_true(shrink_try(&plan, &again));
     assert_non_null(strstr(again.witness, "over its budget"));
@@ -214,5 +208,5 @@ int main(void)
         cmocka_unit_test(test_budget_is_a_violation),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

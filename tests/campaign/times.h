@@ -8,7 +8,8 @@
 #include <stdint.h>
 
 /* 16 slots for each doubling up to 2^24 ms (4.7 hours); the last slot has all that is longer. */
-enum { TIMES_PARTS = 16, TIMES_SLOTS = 21 * TIMES_PARTS };
+constexpr int TIMES_PARTS = 16;
+constexpr int TIMES_SLOTS = 21 * TIMES_PARTS;
 
 struct times {
     uint64_t counts[TIMES_SLOTS];

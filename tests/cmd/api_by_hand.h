@@ -9,7 +9,7 @@
 #include "cmd/server/api/state.h"
 #include "gossip/base/hex.h"
 
-enum { ARGUMENTS_MAX = 8 };
+constexpr int ARGUMENTS_MAX = 8;
 
 static struct world *world;
 static struct gossip *gossip;
@@ -25,13 +25,13 @@ struct gossip_time *__wrap_gossip_system_time(void);
 
 struct gossip_time *__wrap_gossip_system_time(void)
 {
-    return gossip == NULL ? __real_gossip_system_time() : gossip->options.time;
+    return gossip == nullptr ? __real_gossip_system_time() : gossip->options.time;
 }
 
 /* The first node gets an API, and so many values. */
 static inline void open_api(struct story *story, unsigned nodes, unsigned values)
 {
-    gossip = NULL;
+    gossip = nullptr;
     world = begin_with(story, nodes, (struct world_options){.crypto = WORLD_SODIUM});
     gossip = pause_all(world);
     for (unsigned i = 0; i < values; i++)
@@ -51,7 +51,7 @@ static inline void open_api(struct story *story, unsigned nodes, unsigned values
 static inline void close_api(struct story *story)
 {
     api_destroy(api);
-    gossip = NULL;
+    gossip = nullptr;
     story_end(story);
 }
 
@@ -67,14 +67,14 @@ static inline struct api_response ask_with(const char *line, struct api_request 
     request.method = strsep(&rest, " ");
     request.path = strsep(&rest, "?");
     request.arguments = arguments;
-    request.size = request.body == NULL ? 0 : strlen(request.body);
-    while (rest != NULL) {
+    request.size = request.body == nullptr ? 0 : strlen(request.body);
+    while (rest != nullptr) {
         char *value = strsep(&rest, "&");
         const char *name = strsep(&value, "=");
 
         arguments[request.argument_count++] =
-            (struct api_argument){name, value, value == NULL ? 0 : strlen(value)};
-        if (value != NULL)
+            (struct api_argument){name, value, value == nullptr ? 0 : strlen(value)};
+        if (value != nullptr)
             value[strcspn(value, "~")] = '\0';
     }
     api_handle(api, &request, &response);
@@ -86,7 +86,7 @@ static inline struct api_response ask_as(enum api_asker asker, const char *line)
     static const struct permit reading = {.reads_all = true};
 
     return ask_with(line, (struct api_request){.asker = asker,
-                                               .permit = asker == API_BEARER ? &reading : NULL});
+                                               .permit = asker == API_BEARER ? &reading : nullptr});
 }
 
 /* Clears the response. 0: it is pending. */
@@ -111,7 +111,7 @@ static inline int ask_late(const char *line, const char *body)
     struct api_response response = ask_with(line, (struct api_request){.body = body});
     struct api_response late;
 
-    if (response.wait == NULL)
+    if (response.wait == nullptr)
         return status_of(response);
     assert_true(api_wait_look(api, response.wait, true, &late));
     api_response_clear(&response);
@@ -122,13 +122,13 @@ static inline bool is_met(const struct api_response *response)
 {
     struct api_response late;
 
-    return response->wait == NULL ||
+    return response->wait == nullptr ||
            (api_wait_look(api, response->wait, false, &late) && status_of(late) == 200);
 }
 
 static inline void require_answer(const char *part)
 {
-    if (strstr(answered, part) == NULL)
+    if (strstr(answered, part) == nullptr)
         fail_msg("\"%s\" is not in %s", part, answered);
 }
 

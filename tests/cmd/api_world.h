@@ -15,14 +15,12 @@
 #include <string.h>
 #include <cmocka.h>
 
-enum {
-    NODES = 2,
-    QUEUE_MAX = 256,
-    STARTED_MS = 1, /* When make_world() returns. */
-    STEP_MS = 10,
-    ROUNDS_MAX = 6000, /* A minute of virtual time: many periods. */
-    PAYLOAD_MAX = 1000,
-};
+constexpr int NODES = 2;
+constexpr int QUEUE_MAX = 256;
+constexpr int STARTED_MS = 1; /* When make_world() returns. */
+constexpr int STEP_MS = 10;
+constexpr int ROUNDS_MAX = 6000; /* A minute of virtual time: many periods. */
+constexpr int PAYLOAD_MAX = 1000;
 
 /* ---- Time: stands still but when told. Random bits of a small generator, seeded. ---- */
 
@@ -73,9 +71,8 @@ struct queue {
     bool cut; /* Nothing goes out or comes in. */
 };
 
-static inline int queue_poll_fd(struct gossip_transport *transport)
+static inline int queue_poll_fd(struct gossip_transport *)
 {
-    (void)transport;
     return -1;
 }
 
@@ -122,16 +119,13 @@ static inline void queue_address(struct gossip_transport *transport,
     *ret_address = ((struct queue *)transport)->address;
 }
 
-static inline void queue_stats(struct gossip_transport *transport,
-                               struct gossip_transport_stats *ret_stats)
+static inline void queue_stats(struct gossip_transport *, struct gossip_transport_stats *ret_stats)
 {
-    (void)transport;
-    *ret_stats = (struct gossip_transport_stats){0};
+    *ret_stats = (struct gossip_transport_stats){};
 }
 
-static inline void queue_close(struct gossip_transport *transport)
+static inline void queue_close(struct gossip_transport *)
 {
-    (void)transport;
 }
 
 static const struct gossip_transport_ops queue_ops = {
@@ -353,14 +347,14 @@ static inline void assert_error(struct api_response response, int status, int ex
 static inline void assert_clock_is_read(struct node *node)
 {
     struct api_response response =
-        request(node, "GET", "/v1/clock", (struct arguments){{NULL}, {NULL}}, JSON);
+        request(node, "GET", "/v1/clock", (struct arguments){{nullptr}, {nullptr}}, JSON);
     const char *text = strstr(response.body.data, "\"clock\":") + strlen("\"clock\":");
     size_t size = strcspn(text, "}") + 1;
-    struct gossip_vclock clock = {0};
+    struct gossip_vclock clock = {};
     char *again;
 
     assert_int_equal(
-        gossip_vclock_from_json(&clock, text, size, gossip_author_find, node->gossip, NULL),
+        gossip_vclock_from_json(&clock, text, size, gossip_author_find, node->gossip, nullptr),
         GOSSIP_OK);
     assert_int_equal(gossip_vclock_compare(&clock, gossip_clock(node->gossip)), GOSSIP_EQUAL);
     assert_int_equal(gossip_vclock_to_json(&clock, gossip_author_name, node->gossip, &again),
@@ -392,12 +386,8 @@ static inline void read_log(struct node *node, struct arguments arguments, enum 
 
 /* ---- A full disk. ---- */
 
-static inline int refuse_save(struct gossip_store *store, const struct gossip_record *records,
-                              size_t count)
+static inline int refuse_save(struct gossip_store *, const struct gossip_record *, size_t)
 {
-    (void)store;
-    (void)records;
-    (void)count;
     return GOSSIP_ERR_FULL;
 }
 
@@ -419,11 +409,11 @@ static inline const struct gossip_store_ops *fill_disk(struct node *node,
     return before;
 }
 
-static const struct arguments none = {{NULL}, {NULL}};
+static const struct arguments none = {{nullptr}, {nullptr}};
 
 static inline struct arguments pair(const char *a, const char *b)
 {
-    return (struct arguments){{"a", "b", NULL}, {a, b, NULL}};
+    return (struct arguments){{"a", "b", nullptr}, {a, b, nullptr}};
 }
 
 #endif

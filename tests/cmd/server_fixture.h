@@ -25,19 +25,18 @@
 #include "tests/support/skipped_time.h"
 #include "transport/address.h"
 
-enum { TURNS_MAX = 6000, TURN_MS = 10, MINUTE_MS = 60000, USER = 54025 };
+constexpr int TURNS_MAX = 6000;
+constexpr int TURN_MS = 10;
+constexpr int MINUTE_MS = 60000;
+constexpr int USER = 54025;
 
 static char place[64];
 static char why[768];
 static char answered[4096];
 static struct gossip_server *server;
 
-static inline int remove_one(const char *path, const struct stat *status, int kind,
-                             struct FTW *walk)
+static inline int remove_one(const char *path, const struct stat *, int, struct FTW *)
 {
-    (void)status;
-    (void)kind;
-    (void)walk;
     return remove(path);
 }
 
@@ -48,17 +47,15 @@ static inline int create(const char *name)
     return gossip_directory_create(name, &node, why, sizeof(why));
 }
 
-static inline int enter(void **state)
+static inline int enter(void **)
 {
-    (void)state;
-    server = NULL;
+    server = nullptr;
     return !scratch_directory("guards", place, sizeof(place)) || chdir(place) < 0 ||
            create("a") != 1 || mkdir("r", 0700) < 0 || mkdir("w", 0700) < 0;
 }
 
-static inline int leave(void **state)
+static inline int leave(void **)
 {
-    (void)state;
     gossip_server_close(server);
     return chdir("/") < 0 || nftw(place, remove_one, 8, FTW_DEPTH | FTW_PHYS) < 0;
 }
@@ -66,15 +63,15 @@ static inline int leave(void **state)
 /* Starts the node a anew. The options have blanks between them. */
 static inline int start(const char *options)
 {
-    char *words[24] = {0};
+    char *words[24] = {};
     char text[256];
     char *rest = text;
 
     gossip_server_close(server);
-    server = NULL;
+    server = nullptr;
     snprintf(text, sizeof(text), "--dir a --listen 127.0.0.1:0 --log-fd none --alone-after 1ms%s%s",
              *options ? " " : "", options);
-    for (size_t i = 0; rest != NULL; i++)
+    for (size_t i = 0; rest != nullptr; i++)
         words[i] = strsep(&rest, " ");
     return gossip_server_open(words, why, sizeof(why), &server);
 }
@@ -111,12 +108,12 @@ static inline int hear(int client)
         count = recv(client, answered + size, sizeof(answered) - 1 - size, MSG_DONTWAIT);
         if (count > 0)
             size += (size_t)count;
-        else if (count < 0 && server != NULL)
+        else if (count < 0 && server != nullptr)
             assert_true(gossip_server_run(server, TURN_MS) >= 0);
     }
     answered[size] = '\0';
     close(client);
-    return size < 12 ? 0 : (int)strtol(answered + 9, NULL, 10);
+    return size < 12 ? 0 : (int)strtol(answered + 9, nullptr, 10);
 }
 
 static inline int ask_over(int client, const char *line, const char *headers, const char *body)

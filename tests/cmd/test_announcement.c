@@ -11,18 +11,16 @@
 
 #include "tests/support/property.h"
 
-enum {
-    INTERVAL_MS = 2000,
-    TTL_MS = 60000,
-    VALUES_MAX = 64,
-    /* The rounds within which the entry equals the check. */
-    DOWN_WITHIN = 5,
-    UP_WITHIN = 34,
-    UP_DESPITE_FAILURES_WITHIN = 90,
-    QUIET_ROUNDS = 200,
-    RIVAL_WRITES_LEAST = 4,
-    RIVAL_PAUSE_ROUNDS = 65, /* After so long, a rival has not kept writing. */
-};
+constexpr int INTERVAL_MS = 2000;
+constexpr int TTL_MS = 60000;
+constexpr int VALUES_MAX = 64;
+/* The rounds within which the entry equals the check. */
+constexpr int DOWN_WITHIN = 5;
+constexpr int UP_WITHIN = 34;
+constexpr int UP_DESPITE_FAILURES_WITHIN = 90;
+constexpr int QUIET_ROUNDS = 200;
+constexpr int RIVAL_WRITES_LEAST = 4;
+constexpr int RIVAL_PAUSE_ROUNDS = 65; /* After so long, a rival has not kept writing. */
 
 struct held {
     unsigned number; /* Of the write. A context is the highest one that it covers. */
@@ -122,7 +120,7 @@ static enum action run_round(bool passes)
     announcement_classify(&model.rules, &reading);
     action = model.last = announcement_decide(&model.rules, &reading);
     if (is_write(action)) {
-        unsigned long covered = strtoul(announcement_context(&model.rules, &reading), NULL, 10);
+        unsigned long covered = strtoul(announcement_context(&model.rules, &reading), nullptr, 10);
 
         drop(covered, model.rules.goal != GOAL_UP);
         if (model.rules.goal == GOAL_UP)
@@ -204,7 +202,7 @@ static void require_unlisted(void)
     assert_true(model.last != ACTION_CANNOT_DELETE || model.count > 1);
 }
 
-static void test_entry_comes_to_equal_the_check_and_the_writes_stop(void **state)
+static void test_entry_comes_to_equal_the_check_and_the_writes_stop(void **)
 {
     static const struct {
         unsigned fails_each; /* 0: no check fails. */
@@ -214,7 +212,6 @@ static void test_entry_comes_to_equal_the_check_and_the_writes_stop(void **state
     unsigned histories = random_rounds(10000);
     unsigned yielded = 0;
 
-    (void)state;
     for (unsigned history = 0; history < histories; history++) {
         unsigned each = ends[history % 3].fails_each;
         unsigned within = ends[history % 3].within;
@@ -247,12 +244,11 @@ static void test_entry_comes_to_equal_the_check_and_the_writes_stop(void **state
     assert_in_range(yielded, 1, histories / 2);
 }
 
-static void test_service_that_fails_three_checks_in_ten_stays_out(void **state)
+static void test_service_that_fails_three_checks_in_ten_stays_out(void **)
 {
     uint64_t random = random_start();
     unsigned writes = 0;
 
-    (void)state;
     announcement_clear(&model.rules);
     model = (struct model){.now_ms = 1};
     start(0);
@@ -268,5 +264,5 @@ int main(void)
         cmocka_unit_test(test_service_that_fails_three_checks_in_ten_stays_out),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

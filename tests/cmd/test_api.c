@@ -3,14 +3,13 @@
 
 #include "cmd/args/token.h"
 
-static void test_publish(void **state)
+static void test_publish(void **)
 {
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
     struct api_response response = post_event(node, "hello", 5);
     struct gossip_result result;
 
-    (void)state;
     /* Neither answered nor visible before it is durable. */
     assert_true(response.pending);
     assert_int_equal(response.status, 0);
@@ -31,7 +30,7 @@ static void test_publish(void **state)
     destroy_world(world);
 }
 
-static void test_requests_share_a_commit(void **state)
+static void test_requests_share_a_commit(void **)
 {
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
@@ -39,7 +38,6 @@ static void test_requests_share_a_commit(void **state)
     struct gossip_stats after;
     struct gossip_result result;
 
-    (void)state;
     gossip_stats(node->gossip, &before);
     for (int i = 0; i < 10; i++) {
         struct api_response response = post_event(node, "x", 1);
@@ -57,28 +55,26 @@ static void test_requests_share_a_commit(void **state)
     destroy_world(world);
 }
 
-static void test_payload_limit(void **state)
+static void test_payload_limit(void **)
 {
     static const char data[PAYLOAD_MAX + 1];
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
 
-    (void)state;
     assert_answer(publish(node, data, PAYLOAD_MAX, JSON), 200, EXIT_OK, "{\"dot\":\"n1:1\"}\n");
     assert_error(post_event(node, data, PAYLOAD_MAX + 1), 413, EXIT_NO, "larger than 1000 bytes");
-    assert_error(post_event(node, NULL, 123456789), 413, EXIT_NO, "larger than 1000 bytes");
+    assert_error(post_event(node, nullptr, 123456789), 413, EXIT_NO, "larger than 1000 bytes");
     assert_true(count_events(node) == 1);
     destroy_world(world);
 }
 
 /* What a result that is no event looks like. */
-static void test_results_that_fail(void **state)
+static void test_results_that_fail(void **)
 {
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
-    struct api_response response = {0};
+    struct api_response response = {};
 
-    (void)state;
     api_result(node->api, &(struct gossip_result){.error = GOSSIP_ERR_FULL}, false, &response);
     assert_error(response, 507, EXIT_NO, "the disk is full; the event was not written");
     api_result(node->api, &(struct gossip_result){.error = GOSSIP_ERR_LIMIT}, true, &response);
@@ -94,14 +90,13 @@ static void test_results_that_fail(void **state)
     destroy_world(world);
 }
 
-static void test_log(void **state)
+static void test_log(void **)
 {
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
-    struct text whole = {0};
+    struct text whole = {};
     struct api_response response;
 
-    (void)state;
     publish_text(node, "add \"Book\"");
     world->time.ms += 1000;
     publish_text(node, "\x1b[31mcaf\xc3\xa9");
@@ -127,7 +122,7 @@ static void test_log(void **state)
                     "\"id\":\"312f57a34daf7829003613003f273e6d\","
                     "\"data_base64\":\"AP8=\"}\n");
     for (size_t step = 1; step < 300; step += 37) {
-        struct text pieces = {0};
+        struct text pieces = {};
 
         read_log(node, none, JSON, step, &pieces);
         assert_string_equal(pieces.data, whole.data);
@@ -144,16 +139,15 @@ static void test_log(void **state)
 }
 
 /* Each reader of the log has its own, and sees what was there when it asked. */
-static void test_several_logs(void **state)
+static void test_several_logs(void **)
 {
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
     struct api_response first;
-    struct text text = {0};
+    struct text text = {};
     char buffer[4096];
     int size;
 
-    (void)state;
     publish_text(node, "x");
     first = request(node, "GET", "/v1/log", none, JSON);
     assert_int_equal(first.status, 200);
@@ -172,12 +166,11 @@ static void test_several_logs(void **state)
 }
 
 /* After a failed commit nobody is shown what may not be stored. */
-static void test_failed_node(void **state)
+static void test_failed_node(void **)
 {
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
 
-    (void)state;
     publish_text(node, "x");
     api_fail(node->api, GOSSIP_ERR_IO);
     assert_error(request(node, "GET", "/v1/clock", none, JSON), 500, EXIT_INPUT_OUTPUT, "store");
@@ -186,14 +179,13 @@ static void test_failed_node(void **state)
     destroy_world(world);
 }
 
-static void test_long_log(void **state)
+static void test_long_log(void **)
 {
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
-    struct text text = {0};
+    struct text text = {};
     uint64_t lines = 0;
 
-    (void)state;
     for (int i = 0; i < 500; i++) {
         char data[32];
 
@@ -213,7 +205,7 @@ static void test_long_log(void **state)
 }
 
 /* n1 and n2 write apart, then n2 writes having seen n1's. */
-static void test_relations(void **state)
+static void test_relations(void **)
 {
     static const struct {
         const char *a;
@@ -233,9 +225,8 @@ static void test_relations(void **state)
          "n2:2 equal n2:2: they are the same event\n"},
     };
     struct world *world = make_world("n1", "n2");
-    struct text logs[NODES] = {{0}};
+    struct text logs[NODES] = {{}};
 
-    (void)state;
     publish_text(&world->nodes[0], "one");
     publish_text(&world->nodes[0], "two");
     publish_text(&world->nodes[1], "apart");
@@ -266,14 +257,13 @@ static void test_relations(void **state)
 }
 
 /* Two nodes of one name: every name that is shown can be asked for, and n1 alone is refused. */
-static void test_same_name(void **state)
+static void test_same_name(void **)
 {
     struct world *world = make_world("n1", "n1");
     struct node *node = &world->nodes[0];
     struct api_response response;
     char dots[NODES][64];
 
-    (void)state;
     publish_text(&world->nodes[0], "one");
     publish_text(&world->nodes[1], "two");
     converge(world, 2);
@@ -297,13 +287,12 @@ static void test_same_name(void **state)
     destroy_world(world);
 }
 
-static void test_errors(void **state)
+static void test_errors(void **)
 {
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
     struct api_response response;
 
-    (void)state;
     publish_text(node, "x");
     assert_error(request(node, "GET", "/", none, JSON), 404, EXIT_USAGE, "nothing at this path");
     assert_error(request(node, "GET", "/v1/clock/", none, JSON), 404, EXIT_USAGE, "nothing");
@@ -329,7 +318,7 @@ static void test_errors(void **state)
     destroy_world(world);
 }
 
-static void test_status_and_peers(void **state)
+static void test_status_and_peers(void **)
 {
     static const char *const parts[] = {
         "{\"node\":\"n1\",\"version\":\"",
@@ -345,7 +334,6 @@ static void test_status_and_peers(void **state)
     struct node *node = &world->nodes[0];
     struct api_response response;
 
-    (void)state;
     publish_text(&world->nodes[0], "x");
     publish_text(&world->nodes[1], "y");
     converge(world, 2);
@@ -376,14 +364,13 @@ static void test_status_and_peers(void **state)
 }
 
 /* Any number of readers follow, each by a number of its own. */
-static void test_events_after(void **state)
+static void test_events_after(void **)
 {
     struct world *world = make_world("n1", "n2");
     struct gossip *gossip = world->nodes[0].gossip;
     struct gossip_event event;
     uint64_t after = 0;
 
-    (void)state;
     assert_true(gossip_last_delivery(gossip) == 0);
     assert_int_equal(gossip_event_after(gossip, 0, &event), 0);
     publish_text(&world->nodes[0], "a");
@@ -407,17 +394,16 @@ static void test_events_after(void **state)
 }
 
 /* Nodes that hold the same give the same token, whoever wrote first. */
-static void test_tokens(void **state)
+static void test_tokens(void **)
 {
     struct world *world = make_world("n1", "n2");
-    struct arguments token = {{"token", NULL}, {"1", NULL}};
+    struct arguments token = {{"token", nullptr}, {"1", nullptr}};
     const uint8_t *cluster = gossip_identity_cluster(world->nodes[0].identity);
-    struct text explanation = {0};
+    struct text explanation = {};
     struct token read;
     struct api_response ours;
     struct api_response theirs;
 
-    (void)state;
     publish_text(&world->nodes[0], "a");
     publish_text(&world->nodes[1], "b");
     ours = request(&world->nodes[0], "GET", "/v1/clock", token, PLAIN);
@@ -442,12 +428,11 @@ static void test_tokens(void **state)
     destroy_world(world);
 }
 
-static void test_stop(void **state)
+static void test_stop(void **)
 {
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
 
-    (void)state;
     assert_false(api_stop_asked(node->api));
     assert_answer(request(node, "POST", "/v1/stop", none, JSON), 200, EXIT_OK,
                   "{\"stopping\":true,\"only_copies\":0}\n");
@@ -461,7 +446,7 @@ static void test_stop(void **state)
 static struct api_response evict(struct node *node, const char *name, const char *check,
                                  const struct gossip_cluster *cluster)
 {
-    struct arguments arguments = {{"name", "check", NULL}, {name, check, NULL}};
+    struct arguments arguments = {{"name", "check", nullptr}, {name, check, nullptr}};
     char key[GOSSIP_IDENTITY_TEXT_MAX] = "";
 
     if (cluster)
@@ -477,7 +462,7 @@ static struct api_response evict(struct node *node, const char *name, const char
 
 /* A check refuses what the eviction itself would refuse, and so does the command, which checks
  * before it waits for others. */
-static void test_evict_check(void **state)
+static void test_evict_check(void **)
 {
     static const char *const checks[] = {"1", "0"};
     struct world *world = make_world("n1", "n2");
@@ -485,7 +470,6 @@ static void test_evict_check(void **state)
     const struct gossip_store_ops *before;
     struct gossip_store_ops full;
 
-    (void)state;
     publish_text(node, "x");
     converge(world, 1);
     before = fill_disk(node, &full);
@@ -495,13 +479,13 @@ static void test_evict_check(void **state)
     world->time.ms += 61000;
     run_world(world);
     for (size_t i = 0; i < 2; i++)
-        assert_error(evict(node, "n2", checks[i], NULL), 403, EXIT_PERMISSION, "may not evict");
+        assert_error(evict(node, "n2", checks[i], nullptr), 403, EXIT_PERMISSION, "may not evict");
     assert_answer(evict(node, "n2", "1", world->cluster), 200, EXIT_OK, "{\"alive\":0}\n");
     assert_int_equal(
         gossip_evict(node->gossip, gossip_identity_key(node->identity), world->cluster), GOSSIP_OK);
     assert_int_equal(gossip_run(node->gossip), GOSSIP_OK);
     for (size_t i = 0; i < 2; i++)
-        assert_error(evict(node, "n2", checks[i], NULL), 403, EXIT_PERMISSION,
+        assert_error(evict(node, "n2", checks[i], nullptr), 403, EXIT_PERMISSION,
                      "out of the cluster itself");
     destroy_world(world);
 }
@@ -519,5 +503,5 @@ int main(void)
         cmocka_unit_test(test_stop),          cmocka_unit_test(test_evict_check),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

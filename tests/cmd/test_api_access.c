@@ -23,7 +23,7 @@ STORY(each_socket_has_its_routes, .stores = IN_MEMORY, .seed = 1)
         snprintf(name, sizeof(name), " %s ", route->name);
         snprintf(line, sizeof(line), "%s %s", route->method, route->path);
         assert_int_equal(status_of(ask_as(API_READER, line)) != 403,
-                         strstr(allowed[API_READER], name) != NULL);
+                         strstr(allowed[API_READER], name) != nullptr);
         assert_int_equal(status_of(ask_with(line, (struct api_request){.asker = API_BEARER})), 403);
         assert_int_equal(status_of(ask_as(API_WRITER, line)) != 403,
                          strstr(allowed[API_READER], name) || strstr(allowed[API_WRITER], name));
@@ -40,7 +40,7 @@ STORY(readers_cannot_crowd_others_out, .stores = IN_MEMORY, .seed = 1)
     for (size_t kind = 0; kind < COUNT_OF(lines); kind++) {
         for (size_t i = 0; i < COUNT_OF(responses); i++) {
             responses[i] = ask_as(API_READER, lines[kind]);
-            assert_true(responses[i].stream != NULL || responses[i].wait != NULL);
+            assert_true(responses[i].stream != nullptr || responses[i].wait != nullptr);
         }
         for (size_t i = 0; i < COUNT_OF(lines); i++) {
             assert_int_equal(status_of(ask_as(API_READER, lines[i])), 503);

@@ -4,7 +4,7 @@
 static struct api_response post_lines(struct node *node, const char *data, size_t size,
                                       enum form form)
 {
-    struct arguments arguments = {{"lines", NULL}, {"1", NULL}};
+    struct arguments arguments = {{"lines", nullptr}, {"1", nullptr}};
 
     return handle_with(node,
                        (struct api_request){.method = "POST",
@@ -57,19 +57,18 @@ static void assert_payloads(struct node *node, const char *const *payloads, size
 }
 
 /* Lines are taken byte for byte; an empty one is an event; the last needs no end. */
-static void test_what_a_line_is(void **state)
+static void test_what_a_line_is(void **)
 {
     static const char *const payloads[] = {"a", "", "b\r", "c d", "", "e"};
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
     struct api_response response;
 
-    (void)state;
     assert_lines(node, "a\n\nb\r\nc d", 9, PLAIN, 200, EXIT_OK, "n1:1\nn1:2\nn1:3\nn1:4\n");
     assert_lines(node, "\ne\n", 3, JSON, 200, EXIT_OK, "{\"dot\":\"n1:5\"}\n{\"dot\":\"n1:6\"}\n");
     assert_payloads(node, payloads, 6);
     /* No line at all: nothing to wait for. */
-    response = post_lines(node, NULL, 0, JSON);
+    response = post_lines(node, nullptr, 0, JSON);
     assert_false(response.pending);
     assert_int_equal(response.status, 200);
     assert_int_equal(response.body.size, 0);
@@ -77,7 +76,7 @@ static void test_what_a_line_is(void **state)
     destroy_world(world);
 }
 
-static void test_one_commit(void **state)
+static void test_one_commit(void **)
 {
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
@@ -86,7 +85,6 @@ static void test_one_commit(void **state)
     struct api_response response;
     char data[2 * 500];
 
-    (void)state;
     for (size_t i = 0; i < sizeof(data); i++)
         data[i] = i % 2 ? '\n' : 'x';
     gossip_stats(node->gossip, &before);
@@ -101,7 +99,7 @@ static void test_one_commit(void **state)
 }
 
 /* What comes before a line that is too large is written, and nothing after it. */
-static void test_line_too_large(void **state)
+static void test_line_too_large(void **)
 {
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
@@ -111,7 +109,6 @@ static void test_line_too_large(void **state)
         "start the node with a greater --payload-max\",\"line\":";
     char expected[512];
 
-    (void)state;
     memset(data, 'x', sizeof(data));
     data[1] = data[2 + PAYLOAD_MAX] = data[2 + PAYLOAD_MAX + 1 + PAYLOAD_MAX + 1] = '\n';
     snprintf(expected, sizeof(expected), "n1:1\nn1:2\n%s3}\n", refusal);
@@ -123,17 +120,17 @@ static void test_line_too_large(void **state)
     destroy_world(world);
 }
 
-static void test_request_too_large(void **state)
+static void test_request_too_large(void **)
 {
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
     static char data[API_LINES_MAX + 1];
     struct api_response response;
 
-    (void)state;
     memset(data, '\n', sizeof(data));
     assert_error(post_lines(node, data, sizeof(data), JSON), 413, EXIT_NO, "none was written");
-    assert_error(post_lines(node, NULL, API_BODY_MAX + 1, JSON), 413, EXIT_NO, "none was written");
+    assert_error(post_lines(node, nullptr, API_BODY_MAX + 1, JSON), 413, EXIT_NO,
+                 "none was written");
     assert_true(count_events(node) == 0);
     response = post_lines(node, data, API_LINES_MAX, JSON);
     take_results(node, &response, JSON);
@@ -144,7 +141,7 @@ static void test_request_too_large(void **state)
 }
 
 /* Of each line its own result is told, also where the node ends before all are there. */
-static void test_results_that_fail(void **state)
+static void test_results_that_fail(void **)
 {
     static const char unknown[] =
         "{\"error\":\"the node ended before it could tell whether the event was written\","
@@ -155,7 +152,6 @@ static void test_results_that_fail(void **state)
     struct gossip_result result;
     char expected[512];
 
-    (void)state;
     assert_int_equal(gossip_run(node->gossip), GOSSIP_OK);
     for (int i = 0; i < 3; i++) {
         assert_int_equal(gossip_result_pop(node->gossip, &result), 1);
@@ -190,5 +186,5 @@ int main(void)
         cmocka_unit_test(test_results_that_fail),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

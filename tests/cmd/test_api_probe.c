@@ -54,12 +54,11 @@ static void restart(struct world *world)
                      GOSSIP_OK);
 }
 
-static void test_start(void **state)
+static void test_start(void **)
 {
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
 
-    (void)state;
     publish_text(node, "a");
     converge(world, 1);
     for (int i = 0; figure(node, "gossip_ready") == 0; i++, run_world(world))
@@ -86,12 +85,11 @@ static void test_start(void **state)
 }
 
 /* A node that ends is well to its end, and no longer ready. */
-static void test_end(void **state)
+static void test_end(void **)
 {
     struct world *world = make_world("n1", "n2");
     struct api_response response;
 
-    (void)state;
     world->time.ms += 11000;
     run_world(world);
     response = request(&world->nodes[0], "POST", "/v1/stop", none, JSON);
@@ -106,13 +104,12 @@ static void test_end(void **state)
 }
 
 /* One whose store has failed says so, where it can answer nothing else. */
-static void test_failed(void **state)
+static void test_failed(void **)
 {
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
-    struct text failed = {0};
+    struct text failed = {};
 
-    (void)state;
     api_fail(node->api, GOSSIP_ERR_IO);
     text_print(&failed, "failed: %s; the node's log tells more\n", gossip_strerror(GOSSIP_ERR_IO));
     assert_probe(node, "/healthz", 503, failed.data);
@@ -131,7 +128,7 @@ static void get_ready(struct world *world)
 }
 
 /* While the disk is full the node writes nothing, and says so in the words of `status`. */
-static void test_full_disk(void **state)
+static void test_full_disk(void **)
 {
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
@@ -139,7 +136,6 @@ static void test_full_disk(void **state)
     struct gossip_store_ops full;
     struct api_response problems;
 
-    (void)state;
     get_ready(world);
     assert_probe(node, "/readyz", 200, "ready\n");
     before = fill_disk(node, &full);
@@ -159,13 +155,12 @@ static void test_full_disk(void **state)
 }
 
 /* Nothing that an evicted node writes counts, so it is no place to write to. */
-static void test_evicted(void **state)
+static void test_evicted(void **)
 {
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[1];
     const uint8_t *key = gossip_identity_key(node->identity);
 
-    (void)state;
     publish_text(node, "x");
     converge(world, 1);
     assert_probe(node, "/readyz", 200, "ready\n");
@@ -182,13 +177,12 @@ static void test_evicted(void **state)
     destroy_world(world);
 }
 
-static void test_methods(void **state)
+static void test_methods(void **)
 {
     static const char *const paths[] = {"/healthz", "/readyz", "/metrics"};
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
 
-    (void)state;
     get_ready(world);
     for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
         struct api_response response = request(node, "HEAD", paths[i], none, PLAIN);
@@ -203,7 +197,7 @@ static void test_methods(void **state)
 }
 
 /* Who is told of the node's health alone gets nothing else, whatever has become of the node. */
-static void test_probes_alone(void **state)
+static void test_probes_alone(void **)
 {
     static const struct {
         const char *method;
@@ -227,7 +221,6 @@ static void test_probes_alone(void **state)
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
 
-    (void)state;
     get_ready(world);
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct api_response response;
@@ -248,13 +241,12 @@ static void test_probes_alone(void **state)
     destroy_world(world);
 }
 
-static void test_figures(void **state)
+static void test_figures(void **)
 {
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
     unsigned long long accepted;
 
-    (void)state;
     converge(world, 0);
     world->time.ms += 11000;
     run_world(world);
@@ -286,5 +278,5 @@ int main(void)
         cmocka_unit_test(test_figures), cmocka_unit_test(test_probes_alone),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

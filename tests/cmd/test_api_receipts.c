@@ -69,22 +69,20 @@ STORY(neighbour_cannot_confirm_a_leave, .stores = IN_MEMORY, .seed = 1)
     assert_int_equal(gossip_leave(gossip, &ticket), GOSSIP_OK);
     assert_int_equal(gossip_run(gossip), GOSSIP_OK);
     assert_int_equal(gossip_result_pop(gossip, &result), 1);
-    assert_int_not_equal(ask_late("GET /v1/wait?for=left", NULL), 200);
+    assert_int_not_equal(ask_late("GET /v1/wait?for=left", nullptr), 200);
     settle(world);
-    assert_int_equal(ask_late("GET /v1/wait?for=left", NULL), 200);
+    assert_int_equal(ask_late("GET /v1/wait?for=left", nullptr), 200);
     peer_of(world, 1)->holdings.is_reported = true;
-    assert_int_not_equal(ask_late("GET /v1/wait?for=left", NULL), 200);
-    assert_int_equal(ask_late("GET /v1/wait?for=received&dot=n1:1", NULL), 200);
-    assert_int_not_equal(ask_late("GET /v1/wait?for=received&dot=n1:1&direct", NULL), 200);
-    assert_int_not_equal(ask_late("GET /v1/wait?for=received&dot=n1:1&by=2", NULL), 200);
+    assert_int_not_equal(ask_late("GET /v1/wait?for=left", nullptr), 200);
+    assert_int_equal(ask_late("GET /v1/wait?for=received&dot=n1:1", nullptr), 200);
+    assert_int_not_equal(ask_late("GET /v1/wait?for=received&dot=n1:1&direct", nullptr), 200);
+    assert_int_not_equal(ask_late("GET /v1/wait?for=received&dot=n1:1&by=2", nullptr), 200);
     close_api(story);
 }
 
-static bool get_join(const struct join_list *list, const struct gossip *node, size_t index,
+static bool get_join(const struct join_list *, const struct gossip *, size_t index,
                      struct shown_join *ret_join)
 {
-    (void)list;
-    (void)node;
     *ret_join = (struct shown_join){.text = "somewhere"};
     return index == 0;
 }
@@ -96,15 +94,15 @@ STORY(node_that_has_met_nobody_is_not_the_last, .stores = IN_MEMORY, .seed = 1)
     uint64_t ticket;
 
     open_api(story, 1, 0);
-    assert_int_equal(ask_late("GET /v1/wait?for=caught-up", NULL), 200);
+    assert_int_equal(ask_late("GET /v1/wait?for=caught-up", nullptr), 200);
     api->options.joins = &joins;
-    assert_int_not_equal(ask_late("GET /v1/wait?for=caught-up", NULL), 200);
+    assert_int_not_equal(ask_late("GET /v1/wait?for=caught-up", nullptr), 200);
     assert_int_equal(gossip_leave(gossip, &ticket), GOSSIP_OK);
     assert_int_equal(gossip_run(gossip), GOSSIP_OK);
     assert_int_equal(gossip_result_pop(gossip, &result), 1);
-    assert_int_not_equal(ask_late("GET /v1/wait?for=left", NULL), 200);
-    api->options.joins = NULL;
-    assert_int_equal(ask_late("GET /v1/wait?for=left", NULL), 200);
+    assert_int_not_equal(ask_late("GET /v1/wait?for=left", nullptr), 200);
+    api->options.joins = nullptr;
+    assert_int_equal(ask_late("GET /v1/wait?for=left", nullptr), 200);
     close_api(story);
 }
 

@@ -5,7 +5,8 @@
 #include "gossip/values.h"
 #include "tests/cmd/api_world.h"
 
-enum { DELETES = 1000, INDEX_EVERY = 16 };
+constexpr int DELETES = 1000;
+constexpr int INDEX_EVERY = 16;
 
 static const struct arguments last_key = {{"key"}, {"z"}};
 
@@ -43,7 +44,7 @@ static void start_again(struct world *world, struct gossip_store *store,
 
     api_destroy(node->api);
     gossip_destroy(node->gossip);
-    assert_int_equal(lifecycle_create(&options, NULL, INDEX_EVERY, 0, &node->gossip), GOSSIP_OK);
+    assert_int_equal(lifecycle_create(&options, nullptr, INDEX_EVERY, 0, &node->gossip), GOSSIP_OK);
     assert_int_equal(api_create(&(struct api_options){.gossip = node->gossip,
                                                       .identity = node->identity,
                                                       .transport = transport},
@@ -64,32 +65,30 @@ static void assert_takes_turns(struct api_response response, const char *part)
     api_response_clear(&response);
 }
 
-static void test_deleted_keys_take_turns(void **state)
+static void test_deleted_keys_take_turns(void **)
 {
     struct world *world = make_deleted();
 
-    (void)state;
     assert_takes_turns(request(&world->nodes[0], "GET", "/v1/keys", none, PLAIN), "z\n");
     assert_takes_turns(request(&world->nodes[0], "GET", "/v1/watch", last_key, PLAIN), "<put z>\n");
     destroy_world(world);
 }
 
-static void test_indexing(void **state)
+static void test_indexing(void **)
 {
     struct world *world = make_deleted();
     struct node *node = &world->nodes[0];
 
-    (void)state;
     start_again(world, node->store, &world->queues[0].base);
     assert_error(request(node, "GET", "/v1/value", last_key, JSON), 503, EXIT_TIMED_OUT,
                  "indexing");
     assert_error(request(node, "GET", "/v1/keys", none, JSON), 503, EXIT_TIMED_OUT, "indexing");
-    start_again(world, node->store, NULL);
+    start_again(world, node->store, nullptr);
     assert_answer(request(node, "GET", "/v1/value", last_key, PLAIN), 200, EXIT_OK, "");
     destroy_world(world);
 }
 
-static void test_observer(void **state)
+static void test_observer(void **)
 {
     static const char *const methods[] = {"GET", "PUT", "DELETE"};
     struct world *world = make_world("n1", "n2");
@@ -97,7 +96,6 @@ static void test_observer(void **state)
     struct gossip_store_ops ops;
     struct gossip_store *store;
 
-    (void)state;
     assert_int_equal(gossip_memory_open(&store), GOSSIP_OK);
     ops = *store->ops;
     ops.abilities = 0;
@@ -119,5 +117,5 @@ int main(void)
         cmocka_unit_test(test_observer),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -14,7 +14,8 @@
 #include <unistd.h>
 #include <cmocka.h>
 
-enum { PATIENCE_MS = 100, SIGNS = 3 };
+constexpr int PATIENCE_MS = 100;
+constexpr int SIGNS = 3;
 
 static const char answer[] = "HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\nyes";
 
@@ -22,7 +23,7 @@ static const char answer[] = "HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\nyes";
 static int take(int listener, const char *path)
 {
     char request[1024] = "";
-    int connection = accept(listener, NULL, NULL);
+    int connection = accept(listener, nullptr, nullptr);
 
     if (connection < 0 || read(connection, request, sizeof(request) - 1) <= 0 ||
         strncmp(request + strlen("GET "), path, strlen(path)) != 0)
@@ -75,13 +76,13 @@ static int ask(int signs, bool answers, bool may_take_long, struct client *ret_c
     }
     assert_int_equal(client_connect(&directory, ret_client), EXIT_OK);
     ret_client->patience_ms = PATIENCE_MS;
-    ret_client->lives = may_take_long ? &directory : NULL;
-    assert_true(client_send(ret_client, "GET", "/v1/log", true, NULL, 0));
+    ret_client->lives = may_take_long ? &directory : nullptr;
+    assert_true(client_send(ret_client, "GET", "/v1/log", true, nullptr, 0));
     error = client_head(ret_client, &head);
 
     client_close(ret_client);
     kill(node, SIGKILL);
-    waitpid(node, NULL, 0);
+    waitpid(node, nullptr, 0);
     close(listener);
     unlinkat(directory.descriptor, DIRECTORY_SOCKET, 0);
     directory_close(&directory);
@@ -89,19 +90,17 @@ static int ask(int signs, bool answers, bool may_take_long, struct client *ret_c
     return error;
 }
 
-static void test_waits_while_node_lives(void **state)
+static void test_waits_while_node_lives(void **)
 {
     struct client client;
 
-    (void)state;
     assert_int_equal(ask(SIGNS, true, true, &client), HTTP_OK);
 }
 
-static void test_gives_up_on_silence(void **state)
+static void test_gives_up_on_silence(void **)
 {
     struct client client;
 
-    (void)state;
     assert_int_equal(ask(SIGNS, false, true, &client), HTTP_ERR_READ);
     assert_true(client.timed_out);
     assert_int_equal(ask(0, false, false, &client), HTTP_ERR_READ);
@@ -115,5 +114,5 @@ int main(void)
         cmocka_unit_test(test_gives_up_on_silence),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

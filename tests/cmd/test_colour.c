@@ -5,7 +5,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-static void test_words(void **state)
+static void test_words(void **)
 {
     static const struct {
         bool on;
@@ -23,9 +23,8 @@ static void test_words(void **state)
         {true, COLOUR_HEADING, "", 3, "   "},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        struct text text = {0};
+        struct text text = {};
 
         colour_add(&text, cases[i].on, cases[i].colour, cases[i].word, cases[i].width);
         assert_string_equal(text.data, cases[i].shown);
@@ -41,27 +40,26 @@ static void set(const char *name, const char *value)
         assert_int_equal(unsetenv(name), 0);
 }
 
-static void test_when(void **state)
+static void test_when(void **)
 {
     static const struct {
         const char *terminal;
         const char *refused;
         bool wanted; /* On a terminal. */
     } cases[] = {
-        {"xterm-256color", NULL, true},
-        {"linux", NULL, true},
+        {"xterm-256color", nullptr, true},
+        {"linux", nullptr, true},
         {"xterm", "", true},
         {"xterm", "1", false},
         {"xterm", "0", false},
-        {"dumb", NULL, false},
+        {"dumb", nullptr, false},
         {"dumb", "", false},
-        {"", NULL, false},
-        {NULL, NULL, false},
+        {"", nullptr, false},
+        {nullptr, nullptr, false},
     };
     int terminal = posix_openpt(O_RDWR | O_NOCTTY | O_CLOEXEC);
     int ends[2];
 
-    (void)state;
     assert_true(terminal >= 0);
     assert_int_equal(pipe(ends), 0);
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -123,31 +121,30 @@ static void answer(struct node *node, const char *path, struct arguments argumen
 }
 
 /* Whoever takes the colours out has the same text, to the last space; JSON has none. */
-static void test_answers(void **state)
+static void test_answers(void **)
 {
     static const struct {
         const char *path;
         struct arguments arguments;
         const char *coloured; /* NULL: nothing is. */
     } cases[] = {
-        {"/v1/status", {{0}}, "\n\x1b[1mwriting\x1b[0m      \x1b[32myes\x1b[0m\n"},
-        {"/v1/peers", {{0}}, "  \x1b[32malive\x1b[0m      member"},
+        {"/v1/status", {{}}, "\n\x1b[1mwriting\x1b[0m      \x1b[32myes\x1b[0m\n"},
+        {"/v1/peers", {{}}, "  \x1b[32malive\x1b[0m      member"},
         {"/v1/relation",
          {{"a", "b"}, {"n1:1", "n1:2"}},
          "n1:1 \x1b[1m"
          "before\x1b[0m n1:2: both"},
-        {"/v1/log", {{0}}, NULL},
-        {"/v1/watch", {{"count"}, {"2"}}, NULL},
-        {"/v1/clock", {{0}}, NULL},
-        {"/v1/start", {{0}}, NULL},
-        {"/v1/problems", {{0}}, NULL},
+        {"/v1/log", {{}}, nullptr},
+        {"/v1/watch", {{"count"}, {"2"}}, nullptr},
+        {"/v1/clock", {{}}, nullptr},
+        {"/v1/start", {{}}, nullptr},
+        {"/v1/problems", {{}}, nullptr},
     };
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
     static char plain[65536];
     static char text[65536];
 
-    (void)state;
     publish_text(node, "x");
     publish_text(node, "\x1b[31mred");
     publish_text(&world->nodes[1], "y");
@@ -172,13 +169,13 @@ static void test_answers(void **state)
     world->queues[1].cut = true;
     for (int i = 0; i < ROUNDS_MAX && !strstr(plain, "unheard"); i++) {
         run_world(world);
-        answer(node, "/v1/peers", (struct arguments){{0}}, false, PLAIN, plain, sizeof(plain));
+        answer(node, "/v1/peers", (struct arguments){{}}, false, PLAIN, plain, sizeof(plain));
     }
-    answer(node, "/v1/peers", (struct arguments){{0}}, true, PLAIN, text, sizeof(text));
+    answer(node, "/v1/peers", (struct arguments){{}}, true, PLAIN, text, sizeof(text));
     assert_non_null(strstr(text, "  \x1b[33munheard\x1b[0m    member"));
     strip(text);
     assert_string_equal(text, plain);
-    answer(node, "/v1/status", (struct arguments){{0}}, true, PLAIN, text, sizeof(text));
+    answer(node, "/v1/status", (struct arguments){{}}, true, PLAIN, text, sizeof(text));
     assert_non_null(strstr(text, "1 known, 0 \x1b[33malive\x1b[0m, 1 unheard, 0 in step\n"));
     destroy_world(world);
 }
@@ -191,5 +188,5 @@ int main(void)
         cmocka_unit_test(test_answers),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -18,7 +18,11 @@
 #include "gossip/base/splitmix.h"
 #include "store/virtual/virtual_operations.h"
 
-enum { OBSERVER = 3, NODES = 4, TURNS = 60, CHECK_EVERY = 6, GIVEN_MAX = 512 };
+constexpr int OBSERVER = 3;
+constexpr int NODES = 4;
+constexpr int TURNS = 60;
+constexpr int CHECK_EVERY = 6;
+constexpr int GIVEN_MAX = 512;
 
 static struct {
     char name[GOSSIP_VCLOCK_NAME_MAX];
@@ -39,7 +43,7 @@ static void give(const char *name, const struct gossip_author *author)
     assert_true(given_count < GIVEN_MAX);
     snprintf(given[given_count].name, sizeof(given[0].name), "%s", name);
     memcpy(given[given_count++].id, author->id, GOSSIP_ID_SIZE);
-    later += strchr(name, '#') != NULL;
+    later += strchr(name, '#') != nullptr;
 }
 
 static uint32_t find_author(struct gossip *gossip, const uint8_t *id)
@@ -70,7 +74,7 @@ static void look_at(struct gossip *gossip)
         give(name, &author);
         /* The command's are the same, with fewer digits. */
         assert_memory_equal(name, names_get(names, i), strlen(names_get(names, i)));
-        assert_int_equal(strchr(name, '#') != NULL, strchr(names_get(names, i), '#') != NULL);
+        assert_int_equal(strchr(name, '#') != nullptr, strchr(names_get(names, i), '#') != nullptr);
     }
     for (size_t i = 0; i < given_count; i++) {
         uint32_t expected = find_author(gossip, given[i].id);
@@ -81,7 +85,7 @@ static void look_at(struct gossip *gossip)
         assert_int_equal(gossip_author_find(gossip, given[i].name, strlen(given[i].name), &found),
                          GOSSIP_OK);
         assert_int_equal(found, expected);
-        assert_int_equal(names_find(names, given[i].name, strlen(given[i].name), &found, NULL),
+        assert_int_equal(names_find(names, given[i].name, strlen(given[i].name), &found, nullptr),
                          GOSSIP_OK);
         assert_int_equal(found, expected);
     }

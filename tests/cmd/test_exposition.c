@@ -14,11 +14,10 @@ static void assert_shown(struct text *text, const char *expected)
     text_clear(text);
 }
 
-static void test_head(void **state)
+static void test_head(void **)
 {
-    struct text text = {0};
+    struct text text = {};
 
-    (void)state;
     exposition_begin(&text, "a_total", EXPOSITION_COUNTER, "What is counted.");
     exposition_begin(&text, "b", EXPOSITION_GAUGE, "A \"quote\", a \\ and\nan end of line.");
     exposition_begin(&text, "c_seconds", EXPOSITION_HISTOGRAM, "");
@@ -27,21 +26,20 @@ static void test_head(void **state)
                         "# HELP c_seconds \n# TYPE c_seconds histogram\n");
 }
 
-static void test_figures(void **state)
+static void test_figures(void **)
 {
-    struct text text = {0};
-    const struct exposition_label none[] = {{NULL, NULL}};
-    const struct exposition_label two[] = {{"a", "x"}, {"b", ""}, {NULL, NULL}};
+    struct text text = {};
+    const struct exposition_label none[] = {{nullptr, nullptr}};
+    const struct exposition_label two[] = {{"a", "x"}, {"b", ""}, {nullptr, nullptr}};
 
-    (void)state;
-    exposition_add(&text, "a", NULL, 0);
+    exposition_add(&text, "a", nullptr, 0);
     exposition_add(&text, "a", none, UINT64_MAX);
     exposition_add(&text, "a", two, 7);
     assert_shown(&text, "a 0\na 18446744073709551615\na{a=\"x\",b=\"\"} 7\n");
 }
 
 /* What a label says may come from anywhere: it can neither end its quotes nor its line. */
-static void test_escape(void **state)
+static void test_escape(void **)
 {
     static const struct {
         const char *value;
@@ -53,11 +51,10 @@ static void test_escape(void **state)
         {"\xc3\xa4", "\xc3\xa4"}, {"end\\", "end\\\\"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        const struct exposition_label labels[] = {{"l", cases[i].value}, {NULL, NULL}};
-        struct text text = {0};
-        struct text expected = {0};
+        const struct exposition_label labels[] = {{"l", cases[i].value}, {nullptr, nullptr}};
+        struct text text = {};
+        struct text expected = {};
 
         exposition_add(&text, "m", labels, 1);
         text_print(&expected, "m{l=\"%s\"} 1\n", cases[i].shown);
@@ -66,7 +63,7 @@ static void test_escape(void **state)
     }
 }
 
-static void test_seconds(void **state)
+static void test_seconds(void **)
 {
     static const struct {
         uint64_t us;
@@ -82,25 +79,23 @@ static void test_seconds(void **state)
         {UINT64_MAX, "s 18446744073709.551615\n"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        struct text text = {0};
+        struct text text = {};
 
-        exposition_add_seconds(&text, "s", NULL, cases[i].us);
+        exposition_add_seconds(&text, "s", nullptr, cases[i].us);
         assert_shown(&text, cases[i].shown);
     }
 }
 
 /* Each bucket has all that the ones before it have; what is faster than the first that is shown is
  * in it, and what is slower than the last is in +Inf alone. */
-static void test_durations(void **state)
+static void test_durations(void **)
 {
     const uint64_t counts[] = {1, 2, 4, 8, 16, 32};
     struct exposition_durations durations = {
         .counts = counts, .count = 6, .sum_us = 1500000, .first = 0, .last = 4};
-    struct text text = {0};
+    struct text text = {};
 
-    (void)state;
     exposition_add_durations(&text, "d", &durations);
     assert_shown(&text, "d_bucket{le=\"0.000001\"} 1\n"
                         "d_bucket{le=\"0.000002\"} 3\n"
@@ -126,5 +121,5 @@ int main(void)
         cmocka_unit_test(test_durations),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

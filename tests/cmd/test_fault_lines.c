@@ -5,16 +5,15 @@
 
 #include "gossip/gossip.h"
 
-static void test_lines(void **state)
+static void test_lines(void **)
 {
     static const char text[] = "# a comment\n\nin * cut\n"
                                "\tout 127.0.0.1 loss 0.25% latency 20ms\r\n"
                                "both [::1]:7002 duplicate 100% jitter 2s";
     struct fault faults[FAULTS_MAX];
-    struct text explanation = {0};
+    struct text explanation = {};
     size_t count;
 
-    (void)state;
     assert_true(fault_lines_read(text, strlen(text), faults, &count, &explanation));
     assert_int_equal(count, 3);
     assert_true(faults[0].is_any_peer && faults[0].is_in && !faults[0].is_out && faults[0].is_cut);
@@ -27,12 +26,12 @@ static void test_lines(void **state)
     assert_int_equal(faults[2].peer.port, 7002);
     assert_int_equal(faults[2].duplicate_ppm, 1000000);
     assert_int_equal(faults[2].jitter_ms, 2000);
-    assert_true(fault_lines_read(NULL, 0, faults, &count, &explanation));
+    assert_true(fault_lines_read(nullptr, 0, faults, &count, &explanation));
     assert_int_equal(count, 0);
     assert_null(explanation.data);
 }
 
-static void test_bad_lines(void **state)
+static void test_bad_lines(void **)
 {
     static const char *const lines[] = {
         "off * cut",
@@ -58,12 +57,11 @@ static void test_bad_lines(void **state)
     };
     struct fault faults[FAULTS_MAX];
     char line[512];
-    struct text many = {0};
+    struct text many = {};
     size_t count;
 
-    (void)state;
     for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
-        struct text explanation = {0};
+        struct text explanation = {};
 
         snprintf(line, sizeof(line), "in * cut\n%s\n", lines[i]);
         assert_false(fault_lines_read(line, strlen(line), faults, &count, &explanation));
@@ -73,7 +71,7 @@ static void test_bad_lines(void **state)
         text_clear(&explanation);
     }
     for (size_t i = 0; i <= FAULTS_MAX; i++) {
-        struct text explanation = {0};
+        struct text explanation = {};
 
         text_add(&many, "in * cut\n");
         assert_int_equal(fault_lines_read(many.data, many.size, faults, &count, &explanation),
@@ -83,7 +81,7 @@ static void test_bad_lines(void **state)
     text_clear(&many);
     /* No line is so long, and none is binary. */
     for (int filler = 0; filler < 2; filler++) {
-        struct text explanation = {0};
+        struct text explanation = {};
 
         memset(line, filler ? '#' : '\0', sizeof(line));
         assert_false(fault_lines_read(line, sizeof(line), faults, &count, &explanation));
@@ -91,7 +89,7 @@ static void test_bad_lines(void **state)
     }
 }
 
-static void test_request(void **state)
+static void test_request(void **)
 {
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
@@ -100,7 +98,6 @@ static void test_request(void **state)
     struct api_request asked = {.method = "POST", .path = "/v1/faults"};
     struct api_response response;
 
-    (void)state;
     /* No node takes them that was not started for it. */
     api_handle(node->api, &asked, &response);
     assert_error(response, 403, EXIT_PERMISSION, "--allow-faults");
@@ -121,7 +118,7 @@ static void test_request(void **state)
     asked.size = 14;
     api_handle(api, &asked, &response);
     assert_error(response, 400, EXIT_USAGE, "line 1: found nonsense, expected cut");
-    asked.body = NULL;
+    asked.body = nullptr;
     asked.size = 123456789;
     api_handle(api, &asked, &response);
     assert_error(response, 413, EXIT_NO, "larger than");
@@ -144,5 +141,5 @@ int main(void)
         cmocka_unit_test(test_request),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

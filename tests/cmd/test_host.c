@@ -35,7 +35,9 @@
 #include "tests/support/scratch.h"
 #include "tests/support/skipped_time.h"
 
-enum { TURNS_MAX = 6000, MINUTE_MS = 60000, DESCRIPTORS = 128 };
+constexpr int TURNS_MAX = 6000;
+constexpr int MINUTE_MS = 60000;
+constexpr int DESCRIPTORS = 128;
 
 static char place[64];
 static char why[768];
@@ -76,8 +78,8 @@ static void end_lack(void)
     }
 WRAP(int, open64, -1, (const char *a, int b, int c), (a, b, c))
 WRAP(int, openat64, -1, (int a, const char *b, int c, int d), (a, b, c, d))
-WRAP(FILE *, fopen64, NULL, (const char *a, const char *b), (a, b))
-WRAP(DIR *, opendir, NULL, (const char *a), (a))
+WRAP(FILE *, fopen64, nullptr, (const char *a, const char *b), (a, b))
+WRAP(DIR *, opendir, nullptr, (const char *a), (a))
 WRAP(int, socket, -1, (int a, int b, int c), (a, b, c))
 WRAP(int, accept4, -1, (int a, void *b, void *c, int d), (a, b, c, d))
 WRAP(int, epoll_create1, -1, (int a), (a))
@@ -114,20 +116,16 @@ static ssize_t write_for_sqlite(int descriptor, const void *data, size_t size, o
 
 /* ---- A node and its clients. ---- */
 
-static int remove_one(const char *path, const struct stat *status, int kind, struct FTW *walk)
+static int remove_one(const char *path, const struct stat *, int, struct FTW *)
 {
-    (void)status;
-    (void)kind;
-    (void)walk;
     return remove(path);
 }
 
-static int enter(void **state)
+static int enter(void **)
 {
     const struct gossip_new_node node = {.size = sizeof(node), .name = "a", .founds = true};
 
-    (void)state;
-    server = NULL;
+    server = nullptr;
     first_failing = 0;
     return !scratch_directory("host", place, sizeof(place)) || chdir(place) < 0 ||
            mkdir("r", 0750) < 0 || gossip_directory_create("a", &node, why, sizeof(why)) != 1;
@@ -136,12 +134,11 @@ static int enter(void **state)
 static void close_server(void)
 {
     gossip_server_close(server);
-    server = NULL;
+    server = nullptr;
 }
 
-static int leave(void **state)
+static int leave(void **)
 {
-    (void)state;
     first_failing = 0;
     close_server();
     return chdir("/") < 0 || nftw(place, remove_one, 8, FTW_DEPTH | FTW_PHYS) < 0;
@@ -150,12 +147,12 @@ static int leave(void **state)
 /* The options have blanks between them. */
 static int start(const char *options)
 {
-    char *words[24] = {0};
+    char *words[24] = {};
     char text[256];
     char *rest = text;
 
     snprintf(text, sizeof(text), "--dir a --listen 127.0.0.1:0 --log-fd none %s", options);
-    for (size_t i = 0; rest != NULL; i++)
+    for (size_t i = 0; rest != nullptr; i++)
         words[i] = strsep(&rest, " ");
     return gossip_server_open(words, why, sizeof(why), &server);
 }
@@ -193,8 +190,8 @@ static int hear(int client)
     size_t size = 0;
     ssize_t count = -1;
 
-    for (unsigned i = 0; count != 0 && (count > 0 || server != NULL) && i < TURNS_MAX; i++) {
-        if (count < 0 && server != NULL) {
+    for (unsigned i = 0; count != 0 && (count > 0 || server != nullptr) && i < TURNS_MAX; i++) {
+        if (count < 0 && server != nullptr) {
             pass(20);
             end_lack();
         }
@@ -205,7 +202,7 @@ static int hear(int client)
         size += (size_t)count;
     answered[size] = '\0';
     close(client);
-    return size < 12 ? 0 : (int)strtol(answered + 9, NULL, 10);
+    return size < 12 ? 0 : (int)strtol(answered + 9, nullptr, 10);
 }
 
 /* Publishes so many events of size bytes in one run. Returns how many were written. */
@@ -220,7 +217,7 @@ static uint64_t publish(struct gossip *node, unsigned count, size_t size)
         assert_int_equal(gossip_publish(node, data, size, &ticket), GOSSIP_OK);
     for (unsigned i = 0; count > 0; i++) {
         assert_true(i < TURNS_MAX);
-        if (server != NULL)
+        if (server != nullptr)
             pass(0);
         else
             assert_int_equal(gossip_run(node), GOSSIP_OK);
@@ -245,9 +242,9 @@ static uint64_t count_stored(void)
     struct gossip *node;
     uint64_t count;
 
-    assert_int_equal(gossip_directory_open("a", NULL, why, sizeof(why), &directory), GOSSIP_OK);
+    assert_int_equal(gossip_directory_open("a", nullptr, why, sizeof(why), &directory), GOSSIP_OK);
     node = gossip_directory_node(directory);
-    assert_int_equal(gossip_verify(node, NULL, NULL, NULL), GOSSIP_OK);
+    assert_int_equal(gossip_verify(node, nullptr, nullptr, nullptr), GOSSIP_OK);
     gossip_start_state(node, &start);
     assert_int_equal(start.evidence, 0);
     assert_in_range(gossip_author_count(node), 1, lack_at == 0 ? 1 : 2);
@@ -267,9 +264,8 @@ static int end_of(pid_t child)
 
 /* ---- A rude program. ---- */
 
-static void ignore(int number)
+static void ignore(int)
 {
-    (void)number;
 }
 
 /* With LOCPATH, glibc's setlocale() loses a block. */
@@ -287,25 +283,23 @@ static void set_comma_locale(void)
     FILE *source = fopen("comma.src", "we");
     pid_t child;
 
-    assert(source != NULL);
+    assert(source != nullptr);
     fputs("LC_NUMERIC\ndecimal_point \",\"\nthousands_sep \"\"\ngrouping -1\nEND LC_NUMERIC\n",
           source);
     fclose(source);
     if ((child = fork()) == 0) {
-        execlp("localedef", "localedef", "--quiet", "-c", "-i", "comma.src", "./comma", NULL);
+        execlp("localedef", "localedef", "--quiet", "-c", "-i", "comma.src", "./comma", nullptr);
         _exit(127);
     }
     end_of(child);
     setenv("LOCPATH", place, 1);
-    if (setlocale(LC_NUMERIC, "comma") == NULL)
+    if (setlocale(LC_NUMERIC, "comma") == nullptr)
         print_message("not tried: a decimal comma, which needs the package locales\n");
 }
 
 /* As a backup of the program's data does. */
-static int read_one(const char *path, const struct stat *status, int kind, struct FTW *walk)
+static int read_one(const char *path, const struct stat *status, int, struct FTW *)
 {
-    (void)kind;
-    (void)walk;
     return S_ISREG(status->st_mode) ? close(open(path, O_RDONLY | O_CLOEXEC)) : 0;
 }
 
@@ -323,9 +317,8 @@ static void assert_store_is_locked(void)
 }
 
 /* A child cannot free its parent's store, so it ends before a sanitizer looks for leaks. */
-static void end_child(int status, void *unused)
+static void end_child(int status, void *)
 {
-    (void)unused;
     close_server();
     _exit(status);
 }
@@ -342,14 +335,14 @@ static void have_child(bool disowns)
     uint64_t ticket;
     pid_t child;
 
-    assert_int_equal(gossip_view_open(node, "", NULL, &view), GOSSIP_OK);
-    fflush(NULL);
+    assert_int_equal(gossip_view_open(node, "", nullptr, &view), GOSSIP_OK);
+    fflush(nullptr);
     if ((child = fork()) == 0) {
         if (disowns)
             gossip_server_disown(server);
-        on_exit(end_child, NULL);
+        on_exit(end_child, nullptr);
         exit((gossip_publish(node, "x", 1, &ticket) != GOSSIP_ERR_CHILD) |
-             (gossip_reader_open(node, NULL, &reader) != GOSSIP_ERR_CHILD) << 1 |
+             (gossip_reader_open(node, nullptr, &reader) != GOSSIP_ERR_CHILD) << 1 |
              (gossip_values_open(node, &query, &values) != GOSSIP_ERR_CHILD) << 4 |
              (gossip_view_next(view, &change) != GOSSIP_ERR_CHILD) << 5 |
              (ask("POST /v1/invitations") != GOSSIP_ERR_CHILD) << 2 |
@@ -360,7 +353,7 @@ static void have_child(bool disowns)
     gossip_view_close(view);
 }
 
-static void test_rude_program(void **state)
+static void test_rude_program(void **)
 {
     const struct itimerval often = {{0, 1000}, {0, 1000}};
     int taken[DESCRIPTORS];
@@ -368,14 +361,13 @@ static void test_rude_program(void **state)
     struct rlimit limit;
     uint64_t written = 0;
 
-    (void)state;
     for (int i = 0; i < DESCRIPTORS; i++)
         was_open[i] = fcntl(i, F_GETFD) >= 0;
     set_comma_locale();
     getrlimit(RLIMIT_NOFILE, &limit);
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){DESCRIPTORS, limit.rlim_max}), 0);
-    sigaction(SIGALRM, &(struct sigaction){.sa_handler = ignore}, NULL);
-    setitimer(ITIMER_REAL, &often, NULL);
+    sigaction(SIGALRM, &(struct sigaction){.sa_handler = ignore}, nullptr);
+    setitimer(ITIMER_REAL, &often, nullptr);
     assert_int_equal(start("--readers r --http 127.0.0.1:0"), GOSSIP_OK);
     assert_int_equal(chdir("/"), 0);
     for (unsigned round = 0; round < 2; round++) {
@@ -428,7 +420,7 @@ static void test_rude_program(void **state)
     }
     assert_true(uselocale((locale_t)0) == LC_GLOBAL_LOCALE);
     close_server();
-    setitimer(ITIMER_REAL, &(struct itimerval){{0, 0}, {0, 0}}, NULL);
+    setitimer(ITIMER_REAL, &(struct itimerval){{0, 0}, {0, 0}}, nullptr);
     setrlimit(RLIMIT_NOFILE, &limit);
     setlocale(LC_NUMERIC, "C");
     for (int i = 0; i < DESCRIPTORS; i++)
@@ -438,7 +430,7 @@ static void test_rude_program(void **state)
 }
 
 /* What a program opens by a relative path stays where it was, and a child leaves it alone. */
-static void test_files_stay_in_their_place(void **state)
+static void test_files_stay_in_their_place(void **)
 {
     const struct gossip_record record = {.kind = GOSSIP_RECORD_META, .as.meta = {.name = "x"}};
     struct gossip_store *stores[2];
@@ -448,9 +440,8 @@ static void test_files_stay_in_their_place(void **state)
     pid_t child;
     int result;
 
-    (void)state;
-    assert_int_equal(gossip_sqlite_open("new.db", GOSSIP_SQLITE_CREATE, NULL, 0, &stores[0]), 0);
-    assert_int_equal(gossip_file_open("new.json", GOSSIP_FILE_CREATE, NULL, 0, &stores[1]), 0);
+    assert_int_equal(gossip_sqlite_open("new.db", GOSSIP_SQLITE_CREATE, nullptr, 0, &stores[0]), 0);
+    assert_int_equal(gossip_file_open("new.json", GOSSIP_FILE_CREATE, nullptr, 0, &stores[1]), 0);
     assert_int_equal(gossip_saver_open("a", &saver), GOSSIP_OK);
     assert_int_equal(stores[0]->ops->backup_begin(stores[0], "copy.db"), GOSSIP_OK);
     assert_int_equal(chdir("r"), 0);
@@ -471,16 +462,15 @@ static void test_files_stay_in_their_place(void **state)
     assert_int_equal(status.st_size, 4);
     assert_int_equal(rmdir("../r"), 0);
     first_failing = calls + 1; /* The machine must not seem to be another one. */
-    assert_int_equal(stores[0]->ops->fingerprint(stores[0], (uint8_t[GOSSIP_HASH_SIZE]){0}),
+    assert_int_equal(stores[0]->ops->fingerprint(stores[0], (uint8_t[GOSSIP_HASH_SIZE]){}),
                      GOSSIP_ERR_FULL);
     gossip_saver_close(saver);
     gossip_store_close(stores[0]);
     gossip_store_close(stores[1]);
 }
 
-static void test_old_sqlite_is_named(void **state)
+static void test_old_sqlite_is_named(void **)
 {
-    (void)state;
     sqlite_version = 3032003;
     assert_int_equal(start("--period 1s"), GOSSIP_ERR_INVALID);
     sqlite_version = 0;
@@ -625,11 +615,11 @@ static void end_with(enum ending ending, struct gossip_mailbox *mailbox)
     if (ending == CLOSE_STOP)
         close_server();
     if (ending >= FAIL_STOP) {
-        assert_int_equal(gossip_publish(gossip_server_node(server), "", 0, &(uint64_t){0}), 0);
+        assert_int_equal(gossip_publish(gossip_server_node(server), "", 0, &(uint64_t){}), 0);
         fails_to_write = true;
         skipped_ms += MINUTE_MS;
         assert_int_equal(gossip_server_run(server, 0), GOSSIP_ERR_IO);
-        assert_int_equal(gossip_publish(gossip_server_node(server), "", 0, &(uint64_t){0}),
+        assert_int_equal(gossip_publish(gossip_server_node(server), "", 0, &(uint64_t){}),
                          GOSSIP_ERR_IO);
         error = ending == FAIL_STOP ? GOSSIP_ERR_IO : error;
     }
@@ -646,7 +636,7 @@ static bool is_stored(const char *data)
     struct gossip_event event;
     bool is = false;
 
-    assert_int_equal(gossip_directory_open("a", NULL, why, sizeof(why), &directory), GOSSIP_OK);
+    assert_int_equal(gossip_directory_open("a", nullptr, why, sizeof(why), &directory), GOSSIP_OK);
     while (gossip_event_pop(gossip_directory_node(directory), &event) == 1)
         is = is || (event.size == strlen(data) && memcmp(event.data, data, event.size) == 0);
     gossip_directory_close(directory);
@@ -661,21 +651,21 @@ static void write_and_end(enum way way, bool wants_copy, enum moment moment, enu
                                            .received_by = wants_copy,
                                            .timeout_ms = 60 * MINUTE_MS};
     struct gossip_mailbox *mailbox;
-    struct gossip_post *post = NULL;
+    struct gossip_post *post = nullptr;
     struct gossip_result result;
     char line[128];
     enum told told;
     int client = -1;
 
     assert_int_equal(start(moment == HELD_AT_START ? join_silent : "--period 1s"), GOSSIP_OK);
-    assert_int_equal(gossip_mailbox_open(NULL, &mailbox), GOSSIP_OK);
+    assert_int_equal(gossip_mailbox_open(nullptr, &mailbox), GOSSIP_OK);
     snprintf(line, sizeof(line), "%s%s",
              way == BY_PUT ? "PUT /v1/value?key=k" : "POST /v1/events?lines",
              wants_copy ? "&received_by=1&timeout_ms=1h" : "");
     if (way == BY_POST)
         assert_int_equal(gossip_mailbox_post_with(mailbox, &pay, &post), GOSSIP_OK);
     else if (way == BY_SUBMIT)
-        assert_int_equal(gossip_mailbox_submit(mailbox, &pay, NULL), GOSSIP_OK);
+        assert_int_equal(gossip_mailbox_submit(mailbox, &pay, nullptr), GOSSIP_OK);
     else
         client = say(line, "pay");
     if (moment >= TAKEN)
@@ -690,7 +680,7 @@ static void write_and_end(enum way way, bool wants_copy, enum moment moment, enu
 
     if (client < 0)
         assert_int_equal(post ? gossip_post_wait(post, 0, &result)
-                              : gossip_mailbox_result_pop(mailbox, &result, NULL),
+                              : gossip_mailbox_result_pop(mailbox, &result, nullptr),
                          1);
     told = client < 0 ? told_by_result(&result, wants_copy) : told_by_answer(client);
     gossip_post_destroy(post);
@@ -710,7 +700,7 @@ static void test_not_written_means_not_written(void **state)
     struct gossip_transport *silent;
     struct gossip_address address;
 
-    assert_int_equal(gossip_udp_open("127.0.0.1:0", NULL, 0, &silent), GOSSIP_OK);
+    assert_int_equal(gossip_udp_open("127.0.0.1:0", nullptr, 0, &silent), GOSSIP_OK);
     silent->ops->address(silent, &address);
     gossip_address_to_text(&address, join_silent + strlen(join_silent));
     for (unsigned i = 0; i < WAYS * 2 * MOMENTS * ENDINGS; i++) {
@@ -731,9 +721,8 @@ static void write_with_reserve(void)
     close_server();
 }
 
-static void test_reserve_holds_blocks(void **state)
+static void test_reserve_holds_blocks(void **)
 {
-    (void)state;
     lacks_fallocate = true;
     write_with_reserve();
     assert_int_equal(truncate("a/store.db.reserve", 0), 0);
@@ -752,9 +741,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_each_descriptor_may_lack, enter, leave),
         cmocka_unit_test_setup_teardown(test_not_written_means_not_written, enter, leave),
     };
-    sqlite3_vfs *files = sqlite3_vfs_find(NULL);
+    sqlite3_vfs *files = sqlite3_vfs_find(nullptr);
 
     files->xSetSystemCall(files, "open", (sqlite3_syscall_ptr)__wrap_open64);
     files->xSetSystemCall(files, "pwrite64", (sqlite3_syscall_ptr)write_for_sqlite);
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

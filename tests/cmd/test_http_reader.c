@@ -72,11 +72,10 @@ static const struct {
      200, -1, "0123456789abcdefghij"},
 };
 
-enum { GOOD_COUNT = sizeof(good) / sizeof(good[0]) };
+constexpr int GOOD_COUNT = sizeof(good) / sizeof(good[0]);
 
-static void test_good(void **state)
+static void test_good(void **)
 {
-    (void)state;
     for (size_t i = 0; i < GOOD_COUNT; i++) {
         for (size_t step = 1; step <= 64; step *= 2) {
             struct source source = {
@@ -93,9 +92,8 @@ static void test_good(void **state)
 }
 
 /* Cut anywhere, it is cut and never good: a killed node's answer must not pass for a whole one. */
-static void test_cut(void **state)
+static void test_cut(void **)
 {
-    (void)state;
     for (size_t i = 0; i < GOOD_COUNT; i++) {
         for (size_t size = 0; size < strlen(good[i].text); size++) {
             struct source source = {.text = good[i].text, .size = size, .step = 7};
@@ -109,7 +107,7 @@ static void test_cut(void **state)
     }
 }
 
-static void test_malformed(void **state)
+static void test_malformed(void **)
 {
     static const char *const cases[] = {
         "SSH-2.0-OpenSSH\r\n\r\n",
@@ -148,7 +146,6 @@ static void test_malformed(void **state)
         OK_HEAD "Transfer-Encoding: chunked\r\n\r\n5\r\nhello\r\n0\r\nTrailer: x\r\n\r\n",
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         for (size_t step = 1; step <= 64; step *= 4) {
             struct source source = {.text = cases[i], .size = strlen(cases[i]), .step = step};
@@ -164,7 +161,7 @@ static void test_malformed(void **state)
 }
 
 /* Headers without end are refused before they have cost much. */
-static void test_endless(void **state)
+static void test_endless(void **)
 {
     static char text[65536];
     struct source source = {.text = text, .size = sizeof(text), .step = 4096};
@@ -172,7 +169,6 @@ static void test_endless(void **state)
     char body[16];
     size_t size = strlen(OK_HEAD);
 
-    (void)state;
     memcpy(text, OK_HEAD, size);
     while (size + 6 <= sizeof(text)) {
         memcpy(text + size, "A: b\r\n", 6);
@@ -196,5 +192,5 @@ int main(void)
         cmocka_unit_test(test_endless),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

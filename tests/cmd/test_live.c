@@ -46,7 +46,7 @@ static void restart(struct world *world, size_t index)
 {
     api_destroy(world->nodes[index].api);
     gossip_destroy(world->nodes[index].gossip);
-    start(world, index, NULL);
+    start(world, index, nullptr);
 }
 
 /* What a node says of a member. */
@@ -62,7 +62,7 @@ static struct row look(struct world *world, size_t index, const char *name)
 {
     struct node *node = &world->nodes[index];
     struct row row = {.state = "not listed"};
-    struct lags lags = {0};
+    struct lags lags = {};
     struct names *names;
 
     assert_int_equal(names_of(node->gossip, &names), GOSSIP_OK);
@@ -331,5 +331,5 @@ int main(void)
         IN_A_WORLD(test_an_answer_is_whole_or_refused_without_memory),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -28,9 +28,8 @@ static uint64_t test_ms(struct gossip_time *time)
     return ((struct test_time *)time)->ms;
 }
 
-static int test_random(struct gossip_time *time, uint8_t *buffer, size_t size)
+static int test_random(struct gossip_time *, uint8_t *buffer, size_t size)
 {
-    (void)time;
     memset(buffer, 7, size);
     return GOSSIP_OK;
 }
@@ -84,7 +83,7 @@ static void say(struct log *log, const char *message)
     log_end(log);
 }
 
-static void test_values(void **state)
+static void test_values(void **)
 {
     static const struct {
         const char *value;
@@ -110,7 +109,6 @@ static void test_values(void **state)
         {"\xed\xa0\x80", "\"\\\\xed\\\\xa0\\\\x80\"", "\"\\\\xed\\\\xa0\\\\x80\""},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         for (enum log_format format = LOG_LOGFMT; format <= LOG_JSON; format++) {
             struct bench bench;
@@ -131,12 +129,11 @@ static void test_values(void **state)
 }
 
 /* A long value ends early, and not in the middle of an escape. */
-static void test_long_values(void **state)
+static void test_long_values(void **)
 {
     static const char *const fillings[] = {"x", "\"", "\x1b", "\xf0\x9f\x98\x80"};
     static const char *const shown[] = {"x", "\\\"", "\\u001B", "\\uD83D\\uDE00"};
 
-    (void)state;
     for (size_t i = 0; i < 4; i++) {
         size_t whole = 1000 / strlen(shown[i]);
 
@@ -160,12 +157,11 @@ static void test_long_values(void **state)
     }
 }
 
-static void test_numbers(void **state)
+static void test_numbers(void **)
 {
     struct bench bench;
     char text[512];
 
-    (void)state;
     open_bench(&bench, LOG_JSON);
     log_begin(bench.log, MESSAGE_STOPPED);
     log_add_number(bench.log, FIELD_CODE, (UINT64_C(1) << 53) - 1);
@@ -197,7 +193,7 @@ static struct gossip_notice make_notice(enum gossip_notice_kind kind)
     return notice;
 }
 
-static void test_notices(void **state)
+static void test_notices(void **)
 {
     static const struct {
         enum gossip_notice_kind kind;
@@ -264,7 +260,6 @@ static void test_notices(void **state)
     };
     uint32_t kinds = 0;
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct gossip_notice notice = make_notice(cases[i].kind);
         char text[512];
@@ -280,9 +275,8 @@ static void test_notices(void **state)
 }
 
 /* Whatever is known of it: a line has the fields that it always has, and none that it never has. */
-static void test_fields_of_notices(void **state)
+static void test_fields_of_notices(void **)
 {
-    (void)state;
     for (enum gossip_notice_kind kind = 0; kind <= GOSSIP_NOTICE_BUDGET; kind++) {
         const struct message_row *row = message_row(message_of_notice(kind));
         const struct gossip_notice notices[] = {{.kind = kind}, make_notice(kind)};
@@ -306,13 +300,12 @@ static void test_fields_of_notices(void **state)
 
 /* ---- The journal. ---- */
 
-static void test_journal(void **state)
+static void test_journal(void **)
 {
     struct test_time time = make_time();
     struct stat status;
     int ends[2];
 
-    (void)state;
     assert_int_equal(pipe(ends), 0);
     assert_int_equal(fstat(ends[1], &status), 0);
     for (int i = 0; i < 9; i++) {
@@ -415,22 +408,20 @@ static void check_full(int reader, int writer)
     log_close(log);
 }
 
-static void test_full_pipe(void **state)
+static void test_full_pipe(void **)
 {
     int ends[2];
 
-    (void)state;
     assert_int_equal(pipe(ends), 0);
     check_full(ends[0], ends[1]);
     close(ends[0]);
     close(ends[1]);
 }
 
-static void test_full_socket(void **state)
+static void test_full_socket(void **)
 {
     int ends[2];
 
-    (void)state;
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
     check_full(ends[0], ends[1]);
     close(ends[0]);
@@ -439,7 +430,7 @@ static void test_full_socket(void **state)
 
 /* A reader that takes a little now and then gets whole lines, whatever the writer got rid of at
  * once. */
-static void test_slow_reader(void **state)
+static void test_slow_reader(void **)
 {
     static char text[1 << 22];
     struct test_time time = make_time();
@@ -448,7 +439,6 @@ static void test_slow_reader(void **state)
     struct log *log;
     int ends[2];
 
-    (void)state;
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
     assert_int_equal(setsockopt(ends[1], SOL_SOCKET, SO_SNDBUF, &small, sizeof(small)), 0);
     assert_int_equal(log_open(ends[1], LOG_LOGFMT, &time.base, &log), GOSSIP_OK);
@@ -473,14 +463,13 @@ static void test_slow_reader(void **state)
 
 /* The last words are read although the reader comes late: when the pipe has no room and the log is
  * closed already. */
-static void test_last_words(void **state)
+static void test_last_words(void **)
 {
     static char text[1 << 20];
     struct bench bench;
     int status;
     pid_t pid;
 
-    (void)state;
     open_bench(&bench, LOG_LOGFMT);
     write_lines(bench.log, &bench.time, 2000);
     log_begin(bench.log, MESSAGE_FAILED);
@@ -488,7 +477,7 @@ static void test_last_words(void **state)
     log_add(bench.log, FIELD_STORE, "");
     log_add(bench.log, FIELD_NEXT, "run gossip verify");
     log_end(bench.log);
-    fflush(NULL);
+    fflush(nullptr);
     pid = fork();
     assert_true(pid >= 0);
     if (pid == 0) {
@@ -503,13 +492,12 @@ static void test_last_words(void **state)
     close_bench(&bench);
 }
 
-static void test_closed(void **state)
+static void test_closed(void **)
 {
     struct test_time time = make_time();
     struct log *log;
     int ends[2];
 
-    (void)state;
     assert_int_equal(pipe(ends), 0);
     close(ends[1]);
     assert_int_equal(log_open(ends[1], LOG_LOGFMT, &time.base, &log), GOSSIP_OK);
@@ -531,13 +519,12 @@ static size_t count_lines(const char *text, const char *part)
 }
 
 /* A flood of one kind takes nothing from the others, nor from what has no bound. */
-static void test_flood(void **state)
+static void test_flood(void **)
 {
     static char text[1 << 20];
     struct bench bench;
     struct gossip_notice notice = make_notice(GOSSIP_NOTICE_FUTURE);
 
-    (void)state;
     open_bench(&bench, LOG_LOGFMT);
     for (size_t i = 0; i < 1000; i++) {
         log_notice(bench.log, &notice, "n2", "");
@@ -572,13 +559,12 @@ static void test_flood(void **state)
 
 /* After the burst, lines go out at the rate of their kind; quiet fills the burst again, and never
  * more. */
-static void test_rate(void **state)
+static void test_rate(void **)
 {
     static char text[1 << 20];
     struct bench bench;
     size_t shown = 0;
 
-    (void)state;
     open_bench(&bench, LOG_LOGFMT);
     for (size_t i = 0; i < 20; i++)
         say(bench.log, "burst");
@@ -603,12 +589,11 @@ static void test_rate(void **state)
 }
 
 /* What was lost is told before the last line, which stays the last. */
-static void test_lost_before_the_end(void **state)
+static void test_lost_before_the_end(void **)
 {
     static char text[1 << 20];
     struct bench bench;
 
-    (void)state;
     open_bench(&bench, LOG_JSON);
     for (size_t i = 0; i < 25; i++)
         say(bench.log, "x");
@@ -625,13 +610,12 @@ static void test_lost_before_the_end(void **state)
 /* ---- Files. ---- */
 
 /* A script and a node write to one file, as with `(gossip node ... & echo ...) > all.log 2>&1`. */
-static void test_shared_file(void **state)
+static void test_shared_file(void **)
 {
     static const char head[] = "before\n";
     static const char part[] = "the script\n";
     struct test_time time = make_time();
 
-    (void)state;
     for (int flags = 0; flags <= O_APPEND; flags += O_APPEND) {
         char path[] = "/tmp/gossip-log-XXXXXX";
         int made = mkstemp(path);
@@ -665,15 +649,14 @@ static void test_shared_file(void **state)
     }
 }
 
-static void test_slow_turn_is_named(void **state)
+static void test_slow_turn_is_named(void **)
 {
     struct test_time time = make_time();
-    struct loop_turns turns = {0};
+    struct loop_turns turns = {};
     struct log *log;
     char text[256];
     int ends[2];
 
-    (void)state;
     assert_int_equal(pipe(ends), 0);
     assert_int_equal(log_open(ends[1], LOG_LOGFMT, &time.base, &log), GOSSIP_OK);
     turns_begin(&turns, 0);
@@ -717,5 +700,5 @@ int main(void)
     };
 
     signal(SIGPIPE, SIG_IGN); /* As the command does. */
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -10,7 +10,9 @@
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
-enum { HISTORIES = 12, EVENTS = 60, QUESTIONS = 150 };
+constexpr int HISTORIES = 12;
+constexpr int EVENTS = 60;
+constexpr int QUESTIONS = 150;
 
 struct written {
     int author;
@@ -83,7 +85,7 @@ static size_t read_dots(const struct history *history, const char *text, size_t 
 /* Both write, apart for a while and then not, until there are EVENTS. */
 static void make_history(struct world *world, uint64_t *random, struct history *history)
 {
-    struct text text = {0};
+    struct text text = {};
 
     while (history->count < EVENTS) {
         if (random_below(random, 8) == 0)
@@ -137,7 +139,7 @@ static void make_question(const struct history *history, uint64_t *random,
 {
     static const char *const authors[] = {"", "n1", "n2", "n2,n1"};
 
-    *question = (struct question){0};
+    *question = (struct question){};
     question->before = ask_for_dot(history, random, question, 0, "before");
     question->after = ask_for_dot(history, random, question, 1, "after");
     question->apart = ask_for_dot(history, random, question, 2, "concurrent-with");
@@ -145,7 +147,7 @@ static void make_question(const struct history *history, uint64_t *random,
     if (question->authors)
         ask_for(question, "author", authors[question->authors]);
     if (random_below(random, 3) == 0) {
-        struct text text = {0};
+        struct text text = {};
 
         question->has_since = true;
         question->since_ms = history->events[random_below(random, EVENTS)].ms;
@@ -194,21 +196,20 @@ static size_t expect(const struct history *history, const struct question *quest
     return count;
 }
 
-static void test_against_model(void **state)
+static void test_against_model(void **)
 {
     uint64_t random = random_start();
     size_t shown = 0;
     size_t concurrent = 0;
 
-    (void)state;
     for (int i = 0; i < HISTORIES; i++) {
         struct world *world = make_world("n1", "n2");
-        struct history history = {0};
+        struct history history = {};
 
         make_history(world, &random, &history);
         for (int j = 0; j < QUESTIONS; j++) {
             struct question question;
-            struct text text = {0};
+            struct text text = {};
             size_t expected[EVENTS];
             size_t found[EVENTS];
             size_t count;
@@ -230,7 +231,7 @@ static void test_against_model(void **state)
     assert_true(shown > 0 && concurrent > 0);
 }
 
-static void test_refusals(void **state)
+static void test_refusals(void **)
 {
     static const struct {
         const char *name;
@@ -257,22 +258,21 @@ static void test_refusals(void **state)
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
 
-    (void)state;
     publish_text(node, "x");
     for (size_t i = 0; i < COUNT(cases); i++)
-        assert_error(request(node, "GET", "/v1/log",
-                             (struct arguments){{cases[i].name, NULL}, {cases[i].value, NULL}},
-                             JSON),
-                     cases[i].status, cases[i].exit_code, cases[i].part);
-    assert_error(request(node, "GET", "/v1/log",
-                         (struct arguments){{"contested", "before", NULL}, {"1", "n1:1", NULL}},
-                         JSON),
-                 400, EXIT_USAGE, "have no relation to others");
+        assert_error(
+            request(node, "GET", "/v1/log",
+                    (struct arguments){{cases[i].name, nullptr}, {cases[i].value, nullptr}}, JSON),
+            cases[i].status, cases[i].exit_code, cases[i].part);
+    assert_error(
+        request(node, "GET", "/v1/log",
+                (struct arguments){{"contested", "before", nullptr}, {"1", "n1:1", nullptr}}, JSON),
+        400, EXIT_USAGE, "have no relation to others");
     destroy_world(world);
 }
 
 /* Looking for much lets others have their turn. */
-static void test_turns(void **state)
+static void test_turns(void **)
 {
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
@@ -281,11 +281,10 @@ static void test_turns(void **state)
     int turns = 0;
     int count;
 
-    (void)state;
     for (int i = 0; i < 1000; i++)
         publish_text(node, "x");
-    response =
-        request(node, "GET", "/v1/log", (struct arguments){{"limit", NULL}, {"1000", NULL}}, PLAIN);
+    response = request(node, "GET", "/v1/log",
+                       (struct arguments){{"limit", nullptr}, {"1000", nullptr}}, PLAIN);
     while ((count = api_stream_read(response.stream, buffer, sizeof(buffer) - 1)) ==
            API_STREAM_AGAIN)
         turns++;
@@ -298,11 +297,10 @@ static void test_turns(void **state)
     destroy_world(world);
 }
 
-static void test_found(void **state)
+static void test_found(void **)
 {
-    (void)state;
     for (size_t count = 0; count < 300; count = count * 3 + 1) {
-        struct log_found found = {0};
+        struct log_found found = {};
         struct gossip_dot dot;
 
         for (size_t i = 1; i <= count; i++)
@@ -316,7 +314,7 @@ static void test_found(void **state)
     }
 }
 
-static void test_points_in_time(void **state)
+static void test_points_in_time(void **)
 {
     static const uint64_t now = UINT64_C(1767323045678); /* 2026-01-02T03:04:05.678Z */
     static const struct {
@@ -382,7 +380,6 @@ static void test_points_in_time(void **state)
                                       "2026-01-02T03:04:05ZZ"};
     uint64_t ms = 0;
 
-    (void)state;
     for (size_t i = 0; i < COUNT(good); i++) {
         if (when_read(good[i].text, now, &ms) || ms != good[i].ms)
             fail_msg("%s: %" PRIu64, good[i].text, ms);
@@ -400,5 +397,5 @@ int main(void)
         cmocka_unit_test(test_points_in_time),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

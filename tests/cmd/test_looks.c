@@ -5,7 +5,10 @@
 #include "gossip/state/pace.h"
 #include "tests/cmd/api_by_hand.h"
 
-enum { LOOKER = 1, WRITER = 2, NODES_MAX = 16, POLLS = 10 };
+constexpr int LOOKER = 1;
+constexpr int WRITER = 2;
+constexpr int NODES_MAX = 16;
+constexpr int POLLS = 10;
 
 struct cluster {
     unsigned nodes;
@@ -30,7 +33,7 @@ static bool by_member(size_t index)
 {
     struct gossip_member member = {.size = sizeof(member)};
 
-    return gossip_member_get(gossip, index, &member) == GOSSIP_OK && member.has != NULL &&
+    return gossip_member_get(gossip, index, &member) == GOSSIP_OK && member.has != nullptr &&
            member.lacks == 0;
 }
 
@@ -44,7 +47,7 @@ static bool by_health(size_t index)
 
 static bool by_lacks_since(size_t index)
 {
-    return gossip_member_lacks_since(gossip, index, NULL) == 0;
+    return gossip_member_lacks_since(gossip, index, nullptr) == 0;
 }
 
 static bool by_received(size_t index)
@@ -69,9 +72,9 @@ static bool by_metric_of_member(size_t index)
 
     if (index > 0)
         return true;
-    response = ask_with("GET /metrics", (struct api_request){0});
+    response = ask_with("GET /metrics", (struct api_request){});
     for (const char *at = response.body.data;
-         (at = strstr(at, "\ngossip_member_lacks_events{")) != NULL; at++)
+         (at = strstr(at, "\ngossip_member_lacks_events{")) != nullptr; at++)
         is_true = is_true && strncmp(strchr(at, '}'), "} 0\n", 4) == 0;
     api_response_clear(&response);
     return is_true;
@@ -92,17 +95,17 @@ static const struct look {
     {"gossip_member_lacks_since()", by_lacks_since},
     {"gossip_received_by()", by_received},
     {"gossip_received_directly_by()", by_received_directly},
-    {"peers --json", NULL, "GET /v1/peers", "\"lacks\":0,", FOR_EACH_OTHER},
-    {"its progress", NULL, "GET /v1/peers", "\"progress\":\"caught-up\"", FOR_EACH_OTHER},
-    {"status --json", NULL, "GET /v1/status", "\"waits_for\":[]", ONCE},
-    {"top --json", NULL, "GET /v1/live", "\"lacks\":0,", FOR_EACH},
-    {"peers", NULL, "GET /v1/peers", " since ", NEVER, .is_plain = true},
-    {"status", NULL, "GET /v1/status", "waits for", NEVER, .is_plain = true},
-    {"top", NULL, "GET /v1/live", "yet to confirm", NEVER, .is_plain = true},
-    {"gossip_pruning_holders", NULL, "GET /metrics", "holders{why=\"lacks\"} 0\n", ONCE},
+    {"peers --json", nullptr, "GET /v1/peers", "\"lacks\":0,", FOR_EACH_OTHER},
+    {"its progress", nullptr, "GET /v1/peers", "\"progress\":\"caught-up\"", FOR_EACH_OTHER},
+    {"status --json", nullptr, "GET /v1/status", "\"waits_for\":[]", ONCE},
+    {"top --json", nullptr, "GET /v1/live", "\"lacks\":0,", FOR_EACH},
+    {"peers", nullptr, "GET /v1/peers", " since ", NEVER, .is_plain = true},
+    {"status", nullptr, "GET /v1/status", "waits for", NEVER, .is_plain = true},
+    {"top", nullptr, "GET /v1/live", "yet to confirm", NEVER, .is_plain = true},
+    {"gossip_pruning_holders", nullptr, "GET /metrics", "holders{why=\"lacks\"} 0\n", ONCE},
     {"gossip_member_lacks_events", by_metric_of_member},
-    {"gossip_pruning_holder_lacks_events", NULL, "GET /metrics", "why=\"none\"} 0\n", ONCE},
-    {"gossip_peers_in_step", NULL, "GET /metrics", "\ngossip_peers_in_step %u\n", ONCE,
+    {"gossip_pruning_holder_lacks_events", nullptr, "GET /metrics", "why=\"none\"} 0\n", ONCE},
+    {"gossip_peers_in_step", nullptr, "GET /metrics", "\ngossip_peers_in_step %u\n", ONCE,
      .needs_mesh = true},
 };
 
@@ -119,7 +122,7 @@ static bool answers_truly(const struct look *look)
     if (look->text[size] == '%')
         snprintf(text + size, sizeof(text) - size, "%u\n", nodes - 1);
     assert_int_equal(response.status, 200);
-    for (const char *at = response.body.data; (at = strstr(at, text)) != NULL; at++)
+    for (const char *at = response.body.data; (at = strstr(at, text)) != nullptr; at++)
         count++;
     api_response_clear(&response);
     return count == counts[look->count];
@@ -127,9 +130,9 @@ static bool answers_truly(const struct look *look)
 
 static bool sees_truth(const struct look *look)
 {
-    bool is_true = look->call != NULL || answers_truly(look);
+    bool is_true = look->call != nullptr || answers_truly(look);
 
-    for (size_t i = 0; look->call != NULL && i + 1 < nodes; i++)
+    for (size_t i = 0; look->call != nullptr && i + 1 < nodes; i++)
         is_true = look->call(i) && is_true;
     world_wake(world, &world->nodes[LOOKER]);
     return is_true;
@@ -145,7 +148,7 @@ static void write_one(void)
 /* Returns when the nodes have long been quiet. */
 static void begin_far(struct story *story, const struct cluster *cluster)
 {
-    gossip = NULL;
+    gossip = nullptr;
     nodes = cluster->nodes;
     world = story_begin(story, nodes);
     virtual_network_set_default(world_network(world), &(struct virtual_link){.latency_ms = 40});
@@ -206,7 +209,7 @@ static uint64_t count_sent(struct story *story, const struct look *look, unsigne
     begin_far(story, &(struct cluster){6, "keep = 7d\n"});
     sent = world_sent(world, LOOKER);
     for (unsigned second = 0; second < 300; second++) {
-        if (look != NULL && second % pause_s == 0)
+        if (look != nullptr && second % pause_s == 0)
             (void)sees_truth(look);
         if (second % 10 == 0)
             write_one();
@@ -227,7 +230,7 @@ STORY(rare_look_costs_no_more_than_a_scrape, .stores = ON_SQLITE, .seed = 1)
         {.request = "GET /v1/status?passive=1", .text = "lacks"},
         {.request = "GET /v1/peers?passive=1", .text = "lacks"},
         {.request = "GET /v1/members?passive=1", .text = "lacks"}};
-    uint64_t unasked = count_sent(story, NULL, 15);
+    uint64_t unasked = count_sent(story, nullptr, 15);
     uint64_t scraped = count_sent(story, &looks[COUNT_OF(looks) - 1], 15);
 
     assert_true(unasked < scraped);

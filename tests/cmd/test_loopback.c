@@ -11,7 +11,7 @@
 #include "cmd/base/loopback.h"
 #include "transport/address.h"
 
-static void test_read(void **state)
+static void test_read(void **)
 {
     static const struct {
         const char *text;
@@ -22,27 +22,26 @@ static void test_read(void **state)
         {"[::1]:65535", "[::1]:65535"},
         {"[::ffff:127.0.0.1]:80", "127.0.0.1:80"},
         {"127.0.0.1:0", "127.0.0.1:0"},
-        {"0.0.0.0:9464", NULL},
-        {"[::]:9464", NULL},
-        {":9464", NULL},
-        {"192.168.1.1:9464", NULL},
-        {"128.0.0.1:9464", NULL},
-        {"126.255.255.255:9464", NULL},
-        {"[::2]:9464", NULL},
-        {"[fe80::1]:9464", NULL},
-        {"[::ffff:10.0.0.1]:9464", NULL},
+        {"0.0.0.0:9464", nullptr},
+        {"[::]:9464", nullptr},
+        {":9464", nullptr},
+        {"192.168.1.1:9464", nullptr},
+        {"128.0.0.1:9464", nullptr},
+        {"126.255.255.255:9464", nullptr},
+        {"[::2]:9464", nullptr},
+        {"[fe80::1]:9464", nullptr},
+        {"[::ffff:10.0.0.1]:9464", nullptr},
         {"localhost:9464", "127.0.0.1:9464"},
-        {"127.0.0.1", NULL},
-        {"127.0.0.1:", NULL},
-        {"127.0.0.1:65536", NULL},
-        {"127.0.0.1:-1", NULL},
-        {"127.1:9464", NULL},
-        {"::1:9464", NULL},
-        {"9464", NULL},
-        {"", NULL},
+        {"127.0.0.1", nullptr},
+        {"127.0.0.1:", nullptr},
+        {"127.0.0.1:65536", nullptr},
+        {"127.0.0.1:-1", nullptr},
+        {"127.1:9464", nullptr},
+        {"::1:9464", nullptr},
+        {"9464", nullptr},
+        {"", nullptr},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         char shown[GOSSIP_ADDRESS_TEXT_MAX];
         struct gossip_address address;
@@ -59,7 +58,7 @@ static void test_read(void **state)
     }
 }
 
-static void test_host(void **state)
+static void test_host(void **)
 {
     static const struct {
         const char *host;
@@ -105,13 +104,12 @@ static void test_host(void **state)
         {"0000000000000000000000000000000000000000000000000000000000000127.0.0.1", false},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
         if (loopback_is_host(cases[i].host) != cases[i].is_ours)
             fail_msg("\"%s\"", cases[i].host);
 }
 
-static void test_listen(void **state)
+static void test_listen(void **)
 {
     struct gossip_address address;
     struct gossip_address bound;
@@ -120,7 +118,6 @@ static void test_listen(void **state)
     int listener;
     int client;
 
-    (void)state;
     assert_null(loopback_read("127.0.0.1:0", &address));
     assert_int_equal(loopback_listen("--http", &address, &listener, &bound), GOSSIP_OK);
     assert_int_not_equal(bound.port, 0);
@@ -140,5 +137,5 @@ int main(void)
         cmocka_unit_test(test_listen),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -12,7 +12,7 @@
 
 #include "cmd/base/text.h"
 
-enum { USUAL_BURST = 20 }; /* The page names only other rates. */
+constexpr int USUAL_BURST = 20; /* The page names only other rates. */
 
 static char *read_page(void)
 {
@@ -42,7 +42,7 @@ static const char *find_line(const char *page, const char *line)
         if (is_line(at, line))
             return at;
     }
-    return NULL;
+    return nullptr;
 }
 
 static const char *next_line(const char *text)
@@ -68,8 +68,8 @@ static void add_fields(struct text *line, uint32_t bits)
 static void check_fields(const char *line, const struct message_row *row)
 {
     static const char known[] = "perhaps ";
-    struct text text = {0};
-    uint32_t found[2] = {0};
+    struct text text = {};
+    uint32_t found[2] = {};
     int which = 0;
 
     text_add_bytes(&text, line, strcspn(line, "\n"));
@@ -113,11 +113,10 @@ static void check_advice(const char *line, const struct message_row *row)
 }
 
 /* Each message has a section, with what the code has of it. */
-static void test_messages_are_in_the_page(void **state)
+static void test_messages_are_in_the_page(void **)
 {
     const char *page = read_page();
 
-    (void)state;
     for (enum message i = 0; i < MESSAGES; i++) {
         const struct message_row *row = message_row(i);
         const struct message_budget *budget = row->budget;
@@ -146,12 +145,11 @@ static void test_messages_are_in_the_page(void **state)
 }
 
 /* Each section is a message. */
-static void test_sections_are_messages(void **state)
+static void test_sections_are_messages(void **)
 {
     const char *page = read_page();
     unsigned sections = 0;
 
-    (void)state;
     for (const char *at = page; (at = strstr(at, "\n### ")); at++)
         sections++;
     assert_int_equal(sections, MESSAGES);
@@ -169,12 +167,11 @@ static unsigned count_rows(const char *page, const char *heading)
     return count;
 }
 
-static void test_fields_and_levels(void **state)
+static void test_fields_and_levels(void **)
 {
     const char *page = read_page();
     char row[256];
 
-    (void)state;
     for (enum field i = 0; i < FIELDS; i++) {
         snprintf(row, sizeof(row), "\n- `%s`%s: ", field_row(i)->name,
                  field_row(i)->is_number ? " (number)" : "");
@@ -190,12 +187,11 @@ static void test_fields_and_levels(void **state)
 }
 
 /* What the library has to tell is called the same in the log, and has a row of its own. */
-static void test_notices(void **state)
+static void test_notices(void **)
 {
     bool taken[MESSAGES] = {false};
     enum gossip_notice_kind kind = 0;
 
-    (void)state;
     for (; strcmp(gossip_notice_name(kind), "unknown-notice") != 0; kind++) {
         enum message message = message_of_notice(kind);
 
@@ -207,9 +203,8 @@ static void test_notices(void **state)
 }
 
 /* No row is forgotten, no name is taken twice, and what must not be lost has no bound. */
-static void test_rows(void **state)
+static void test_rows(void **)
 {
-    (void)state;
     for (enum message i = 0; i < MESSAGES; i++) {
         const struct message_row *row = message_row(i);
 
@@ -235,5 +230,5 @@ int main(void)
         cmocka_unit_test(test_rows),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

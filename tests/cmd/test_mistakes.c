@@ -22,7 +22,7 @@
 /* No verb that limits its arguments takes so many. */
 #define STRAYS "stray stray stray stray"
 
-enum { WORDS_MAX = 16 };
+constexpr int WORDS_MAX = 16;
 
 struct outcome {
     char typed[512];
@@ -38,8 +38,8 @@ __attribute__((format(printf, 2, 3))) static struct outcome type(const struct co
 {
     static char kept[1 << 23]; /* Verbs point to their words for as long as the process lives. */
     static size_t kept_size;
-    struct outcome outcome = {0};
-    char *words[WORDS_MAX + 1] = {0};
+    struct outcome outcome = {};
+    char *words[WORDS_MAX + 1] = {};
     char *rest = kept + kept_size;
     struct command_line line = {.command = command, .words = words};
     va_list arguments;
@@ -50,14 +50,14 @@ __attribute__((format(printf, 2, 3))) static struct outcome type(const struct co
     kept_size += strlen(outcome.typed) + 1;
     assert_true(kept_size <= sizeof(kept));
     memcpy(rest, outcome.typed, strlen(outcome.typed) + 1);
-    for (size_t i = 0; rest != NULL && i < WORDS_MAX; i++) {
+    for (size_t i = 0; rest != nullptr && i < WORDS_MAX; i++) {
         words[i] = strsep(&rest, " ");
         for (char *blank; (blank = strchr(words[i], '~')) != nullptr;)
             *blank = ' ';
     }
     complain_into(outcome.said, sizeof(outcome.said));
     outcome.code = command->run ? command->run(&line) : request_run(&line);
-    complain_into(NULL, 0);
+    complain_into(nullptr, 0);
     outcome.wants_help = line.wants_help;
     return outcome;
 }
@@ -85,7 +85,7 @@ static void expect_failure(const struct command *command, struct outcome outcome
 static bool takes_any_number(const struct command *command, const char *form)
 {
     if (strcmp(command->name, "lab") == 0)
-        return strstr(" new list check report wait status down ", form) == NULL && *form;
+        return strstr(" new list check report wait status down ", form) == nullptr && *form;
     return strcmp(command->name, "remove") == 0;
 }
 
@@ -103,9 +103,8 @@ static void try_strays_after(const struct command *command, const char *form)
         expect_usage(command, one, "stray");
 }
 
-static void test_a_stray_word_is_named(void **state)
+static void test_a_stray_word_is_named(void **)
 {
-    (void)state;
     for (size_t verb = 0; verb < command_count; verb++) {
         const struct command *command = commands[verb];
 
@@ -121,9 +120,8 @@ static void test_a_stray_word_is_named(void **state)
     }
 }
 
-static void test_unknown_options_are_refused(void **state)
+static void test_unknown_options_are_refused(void **)
 {
-    (void)state;
     for (size_t verb = 0; verb < command_count; verb++) {
         expect_usage(commands[verb], type(commands[verb], "--stray"), "--stray");
         expect_failure(commands[verb], type(commands[verb], "--prefix x " STRAYS));
@@ -132,12 +130,11 @@ static void test_unknown_options_are_refused(void **state)
 }
 
 /* --help can also be shortened, like any option with two dashes. */
-static void test_other_words_with_one_dash_do_not_ask_for_help(void **state)
+static void test_other_words_with_one_dash_do_not_ask_for_help(void **)
 {
     static const char *const asking[] = {"-h", "-help", "--help"};
     static const char *const others[] = {"-hQ3x", "-xQ3x", "-hh", "-h=1", "-helpful", "-hidden"};
 
-    (void)state;
     for (size_t verb = 0; verb < command_count; verb++) {
         const struct command *command = commands[verb];
 
@@ -151,13 +148,12 @@ static void test_other_words_with_one_dash_do_not_ask_for_help(void **state)
     }
 }
 
-static void test_mistakes_at_each_option(void **state)
+static void test_mistakes_at_each_option(void **)
 {
-    enum { NO_AMOUNTS = 5 }; /* The first values are no amount, and no word of a list. */
+    constexpr int NO_AMOUNTS = 5; /* The first values are no amount, and no word of a list. */
     static const char *const values[] = {"",  "-1",  "-h",  "--dir", "18446744073709551616",
                                          "0", "1.5", "10s", "n1:1",  "--help"};
 
-    (void)state;
     for (size_t verb = 0; verb < command_count; verb++) {
         const struct command *command = commands[verb];
 
@@ -342,5 +338,5 @@ int main(void)
         !scratch_directory("mistakes", place, sizeof(place)) || chdir(place) < 0 ||
         rmdir(place) < 0)
         return 1;
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

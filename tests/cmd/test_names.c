@@ -2,14 +2,13 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 #include <cmocka.h>
 
-enum { AUTHORS_MAX = 9 };
+constexpr int AUTHORS_MAX = 9;
 
 /* Name, epoch and the first bytes of the id in hex. */
 struct seed {
@@ -25,7 +24,7 @@ static void read_hex(const char *text, uint8_t *bytes)
     for (size_t i = 0; text[2 * i]; i++) {
         char digits[] = {text[2 * i], text[2 * i + 1], '\0'};
 
-        bytes[i] = (uint8_t)strtoul(digits, NULL, 16);
+        bytes[i] = (uint8_t)strtoul(digits, nullptr, 16);
     }
 }
 
@@ -38,7 +37,7 @@ static bool is_first(void *context, uint32_t author)
 
 static struct names *make_names(const struct seed *seeds, size_t count)
 {
-    struct gossip_author authors[AUTHORS_MAX] = {{0}};
+    struct gossip_author authors[AUTHORS_MAX] = {{}};
     struct names *names;
 
     for (size_t i = 0; i < count; i++) {
@@ -58,15 +57,15 @@ static const struct seed seeds[] = {
     {"n1", "ab12000000000000", "bb"},
     {"n1", "ab13ff0000000000", "cc"},
     {"n1", "ab13fe0000000000", "dd"},
-    {NULL, "0000000000000000", "c0ffee0100"},
-    {NULL, "0000000000000000", "c0ffee0101"},
+    {nullptr, "0000000000000000", "c0ffee0100"},
+    {nullptr, "0000000000000000", "c0ffee0101"},
     {"evil", "7777777777777777", "01"},
     {"evil", "7777777777777777", "02"}, /* Another key that has chosen the same epoch. */
 };
 
-enum { SEED_COUNT = sizeof(seeds) / sizeof(seeds[0]) };
+constexpr int SEED_COUNT = sizeof(seeds) / sizeof(seeds[0]);
 
-static void test_shown(void **state)
+static void test_shown(void **)
 {
     static const char *const shown[] = {
         "n2",
@@ -80,7 +79,6 @@ static void test_shown(void **state)
     };
     struct names *names = make_names(seeds, SEED_COUNT);
 
-    (void)state;
     assert_int_equal(names_count(names), SEED_COUNT);
     for (uint32_t i = 0; i < SEED_COUNT; i++)
         assert_string_equal(names_get(names, i), shown[i]);
@@ -91,25 +89,24 @@ static void test_shown(void **state)
     names_destroy(names);
 }
 
-static void test_alone(void **state)
+static void test_alone(void **)
 {
-    static const struct seed one[] = {{"n1", "ab12000000000000", "bb"}, {NULL, "00", "0123456789"}};
+    static const struct seed one[] = {{"n1", "ab12000000000000", "bb"},
+                                      {nullptr, "00", "0123456789"}};
     struct names *names = make_names(one, 2);
 
-    (void)state;
     assert_string_equal(names_get(names, 0), "n1");
     assert_string_equal(names_get(names, 1), "?01234567");
     names_destroy(names);
 }
 
 /* What is shown can be typed. */
-static void test_round_trip(void **state)
+static void test_round_trip(void **)
 {
     struct names *names = make_names(seeds, SEED_COUNT);
 
-    (void)state;
     for (uint32_t i = 0; i < SEED_COUNT; i++) {
-        struct text explanation = {0};
+        struct text explanation = {};
         const char *shown = names_get(names, i);
         char written[GOSSIP_VCLOCK_NAME_MAX];
         uint32_t author = UINT32_MAX;
@@ -122,7 +119,7 @@ static void test_round_trip(void **state)
     names_destroy(names);
 }
 
-static void test_dots(void **state)
+static void test_dots(void **)
 {
     static const struct {
         const char *text;
@@ -131,11 +128,11 @@ static void test_dots(void **state)
         uint64_t seq;
         const char *explanation; /* Part of it. */
     } cases[] = {
-        {"n2:1", GOSSIP_OK, 0, 1, NULL},
-        {"n2:4611686018427387904", GOSSIP_OK, 0, GOSSIP_COUNTER_MAX, NULL},
-        {"n2#1111:7", GOSSIP_OK, 0, 7, NULL},
-        {"n2#1:7", GOSSIP_OK, 0, 7, NULL}, /* Enough digits, as there is only one. */
-        {"n1#ab12:3", GOSSIP_OK, 1, 3, NULL},
+        {"n2:1", GOSSIP_OK, 0, 1, nullptr},
+        {"n2:4611686018427387904", GOSSIP_OK, 0, GOSSIP_COUNTER_MAX, nullptr},
+        {"n2#1111:7", GOSSIP_OK, 0, 7, nullptr},
+        {"n2#1:7", GOSSIP_OK, 0, 7, nullptr}, /* Enough digits, as there is only one. */
+        {"n1#ab12:3", GOSSIP_OK, 1, 3, nullptr},
         {"n1#ab13f:3", GOSSIP_ERR_INVALID, 0, 0,
          "2 authors are called n1#ab13f, say which: "
          "n1#ab13ff, n1#ab13fe"},
@@ -144,7 +141,7 @@ static void test_dots(void **state)
          "n1#ab13ff, n1#ab13fe"},
         {"n3:1", GOSSIP_ERR_NOT_FOUND, 0, 0, "no author is called n3 here"},
         {"n2#2222:1", GOSSIP_ERR_NOT_FOUND, 0, 0, "no author is called n2#2222"},
-        {"?c0ffee0101:1", GOSSIP_OK, 5, 1, NULL},
+        {"?c0ffee0101:1", GOSSIP_OK, 5, 1, nullptr},
         {"?c0ffee:1", GOSSIP_ERR_INVALID, 0, 0, "2 authors"},
         {"n2:0", GOSSIP_ERR_INVALID, 0, 0, "looks like n1:3"},
         {"n2:01", GOSSIP_ERR_INVALID, 0, 0, "looks like n1:3"},
@@ -165,10 +162,9 @@ static void test_dots(void **state)
     };
     struct names *names = make_names(seeds, SEED_COUNT);
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        struct gossip_dot dot = {0};
-        struct text explanation = {0};
+        struct gossip_dot dot = {};
+        struct text explanation = {};
         int error = names_read_dot(names, cases[i].text, &dot, &explanation);
 
         assert_int_equal(error, cases[i].error);
@@ -184,12 +180,11 @@ static void test_dots(void **state)
 }
 
 /* In full, a name is the same whoever else is known. */
-static void test_all_digits(void **state)
+static void test_all_digits(void **)
 {
     struct names *names = make_names(seeds, SEED_COUNT);
     uint32_t found;
 
-    (void)state;
     names_show_all(names);
     assert_string_equal(names_get(names, 0), "n2#1111111111111111aa000000000000000000000000000000");
     assert_string_equal(names_get(names, 2), "n1#ab13ff0000000000cc000000000000000000000000000000");
@@ -197,7 +192,7 @@ static void test_all_digits(void **state)
     for (uint32_t i = 0; i < SEED_COUNT; i++) {
         const char *name = names_get(names, i);
 
-        assert_int_equal(names_find(names, name, strlen(name), &found, NULL), GOSSIP_OK);
+        assert_int_equal(names_find(names, name, strlen(name), &found, nullptr), GOSSIP_OK);
         assert_int_equal(found, i);
         for (uint32_t j = 0; j < SEED_COUNT; j++)
             assert_int_equal(names_rank(names, i) < names_rank(names, j),
@@ -216,7 +211,7 @@ static const struct seed epochs[] = {
     {"n4", "6600000000000000", "a3", 'e', false}, /* Nothing of it has come yet. */
 };
 
-static void test_epochs(void **state)
+static void test_epochs(void **)
 {
     static const char *const shown[] = {
         "n1", "n1#ab13", "n1#cd00", "n2#1100", "n2#2200", "n3#3300", "n3#4400", "n3#5500", "n4",
@@ -236,9 +231,8 @@ static void test_epochs(void **state)
     size_t count = sizeof(epochs) / sizeof(epochs[0]);
     struct names *names = make_names(epochs, count);
     uint32_t found[sizeof(epochs) / sizeof(epochs[0])];
-    struct text explanation = {0};
+    struct text explanation = {};
 
-    (void)state;
     for (uint32_t i = 0; i < count; i++)
         assert_string_equal(names_get(names, i), shown[i]);
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -270,5 +264,5 @@ int main(void)
         cmocka_unit_test(test_dots),  cmocka_unit_test(test_epochs),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -25,36 +25,31 @@
 static char why[768];
 static char place[] = "/tmp/gossip-server-XXXXXX";
 
-static int remove_one(const char *path, const struct stat *status, int kind, struct FTW *walk)
+static int remove_one(const char *path, const struct stat *, int, struct FTW *)
 {
-    (void)status;
-    (void)kind;
-    (void)walk;
     return remove(path);
 }
 
-static int enter(void **state)
+static int enter(void **)
 {
-    (void)state;
     memset(place + sizeof(place) - 7, 'X', 6);
-    return mkdtemp(place) == NULL || chdir(place) < 0;
+    return mkdtemp(place) == nullptr || chdir(place) < 0;
 }
 
-static int leave(void **state)
+static int leave(void **)
 {
-    (void)state;
     return chdir("/") < 0 || nftw(place, remove_one, 8, FTW_DEPTH | FTW_PHYS) < 0;
 }
 
 /* The options have blanks between them. */
 static int open_with(const char *options, struct gossip_server **ret_server)
 {
-    char *words[16] = {0};
+    char *words[16] = {};
     char text[256];
     char *rest = text;
 
     snprintf(text, sizeof(text), "%s", options);
-    for (size_t i = 0; rest != NULL; i++)
+    for (size_t i = 0; rest != nullptr; i++)
         words[i] = strsep(&rest, " ");
     return gossip_server_open(words, why, sizeof(why), ret_server);
 }
@@ -68,7 +63,7 @@ static int create(const char *name, struct gossip_new_node node)
 
 static struct gossip_server *found(const char *more)
 {
-    struct gossip_server *server = NULL;
+    struct gossip_server *server = nullptr;
     char options[256];
 
     snprintf(options, sizeof(options), "--dir a --listen=127.0.0.1:0 --period 10 %s", more);
@@ -79,13 +74,13 @@ static struct gossip_server *found(const char *more)
 
 static const char *ask(struct gossip_server *server, const char *request, int status)
 {
-    const char *answer = NULL;
+    const char *answer = nullptr;
 
     assert_int_equal(gossip_server_ask(server, request, false, &answer), status);
     return answer;
 }
 
-static void test_refusals_say_why(void **state)
+static void test_refusals_say_why(void **)
 {
     static const struct {
         const char *options;
@@ -108,15 +103,14 @@ static void test_refusals_say_why(void **state)
         {"--dir a --listen 127.0.0.1:0", GOSSIP_ERR_LOCKED, "a/store.db"},
     };
     struct gossip_server *server = found("--log-fd none");
-    struct gossip_server *other = NULL;
+    struct gossip_server *other = nullptr;
 
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         assert_int_equal(open_with(rows[i].options, &other), rows[i].error);
         assert_non_null(strstr(why, rows[i].why));
     }
-    assert_int_equal(create("a", (struct gossip_new_node){0}), 0);
-    assert_int_equal(create("b", (struct gossip_new_node){0}), GOSSIP_ERR_INVALID);
+    assert_int_equal(create("a", (struct gossip_new_node){}), 0);
+    assert_int_equal(create("b", (struct gossip_new_node){}), GOSSIP_ERR_INVALID);
     assert_int_equal(create("b", (struct gossip_new_node){.invitation = ""}), GOSSIP_ERR_INVALID);
     assert_int_equal(create("b c", (struct gossip_new_node){.founds = true}), GOSSIP_ERR_INVALID);
     assert_int_equal(access("b", F_OK), -1);
@@ -143,13 +137,12 @@ static void assert_both_ways(const char *name, const char *listen, int error)
     assert_string_equal(why, other);
 }
 
-static void test_same_errors_by_every_way_in(void **state)
+static void test_same_errors_by_every_way_in(void **)
 {
     struct gossip_server *server = found("--log-fd none");
-    const char *status = NULL;
+    const char *status = nullptr;
     char taken[32];
 
-    (void)state;
     assert_int_equal(gossip_server_ask(server, "GET /v1/status", true, &status), 200);
     assert_int_equal(sscanf(strstr(status, "127.0.0.1:"), "%31[0-9.:]", taken), 1);
     assert_int_equal(create("b", (struct gossip_new_node){.founds = true}), 1);
@@ -177,7 +170,7 @@ static int send_request(const char *request)
 }
 
 /* The log goes to a pipe that nobody reads: SIGPIPE would end this test. */
-static void test_results_go_to_who_asked(void **state)
+static void test_results_go_to_who_asked(void **)
 {
     struct gossip_server *server;
     struct gossip_result result;
@@ -187,7 +180,6 @@ static void test_results_go_to_who_asked(void **state)
     int log[2];
     int client;
 
-    (void)state;
     assert_int_equal(pipe(log), 0);
     snprintf(answer, sizeof(answer), "--log-fd %d", log[1]);
     server = found(answer);
@@ -218,26 +210,25 @@ static atomic_int joined;
 static void *join(void *line)
 {
     joined = create("b", (struct gossip_new_node){.invitation = line});
-    return NULL;
+    return nullptr;
 }
 
-static void test_invite_and_evict(void **state)
+static void test_invite_and_evict(void **)
 {
     struct gossip_server *a = found("--log-fd none");
     char *line = strdup(ask(a, "POST /v1/invitations", 200));
-    struct gossip_server *b = NULL;
-    struct gossip_notice notice = {0};
+    struct gossip_server *b = nullptr;
+    struct gossip_notice notice = {};
     pthread_t thread;
 
-    (void)state;
-    assert_int_equal(pthread_create(&thread, NULL, join, line), 0);
+    assert_int_equal(pthread_create(&thread, nullptr, join, line), 0);
     while (joined == 0)
         assert_int_equal(gossip_server_run(a, 10), 1);
-    pthread_join(thread, NULL);
+    pthread_join(thread, nullptr);
     free(line);
     assert_int_equal(joined, 1);
     assert_int_equal(open_with("--dir b --listen 127.0.0.1:0 --period 10 --log-fd none", &b), 0);
-    while (strstr(ask(a, "GET /v1/peers", 200), "alive") == NULL)
+    while (strstr(ask(a, "GET /v1/peers", 200), "alive") == nullptr)
         assert_int_equal(gossip_server_run(a, 1) + gossip_server_run(b, 1), 2);
     ask(a, "POST /v1/evict?name=b", 200);
     while (gossip_notice_pop(gossip_server_node(b), &notice) == 0 ||
@@ -251,7 +242,7 @@ static void *run_servers(void *state)
 {
     joined = 0;
     test_invite_and_evict(state);
-    return NULL;
+    return nullptr;
 }
 
 /* The guard is larger than any frame, so an overflow ends the test. */
@@ -264,7 +255,7 @@ static void test_small_stack(void **state)
     assert_int_equal(pthread_attr_setstacksize(&how, (size_t)STACK_KIB * 1024), 0);
     assert_int_equal(pthread_attr_setguardsize(&how, 1 << 20), 0);
     assert_int_equal(pthread_create(&thread, &how, run_servers, state), 0);
-    assert_int_equal(pthread_join(thread, NULL), 0);
+    assert_int_equal(pthread_join(thread, nullptr), 0);
     pthread_attr_destroy(&how);
 }
 
@@ -278,5 +269,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_small_stack, enter, leave),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -61,9 +61,9 @@ static enum invite_outcome join(const struct invite_line *line, uint8_t key, uin
                          GOSSIP_OK);
     memcpy(keys[1]->cluster, server->identity->cluster, GOSSIP_KEY_SIZE);
     snprintf(name, sizeof(name), "m%u", key);
-    assert_int_equal(invite_write_request(line, keys[0], name, old ? keys[1] : NULL, 0, request),
+    assert_int_equal(invite_write_request(line, keys[0], name, old ? keys[1] : nullptr, 0, request),
                      GOSSIP_OK);
-    assert_int_equal(gossip_udp_open("127.0.0.1:0", NULL, 0, &udp), GOSSIP_OK);
+    assert_int_equal(gossip_udp_open("127.0.0.1:0", nullptr, 0, &udp), GOSSIP_OK);
     server->transport->ops->address(server->transport, &datagram.address);
     skipped_ms += 100; /* The inviter limits its rate. */
     udp->ops->send(udp, &datagram, 1);
@@ -90,11 +90,10 @@ static void use_for(uint8_t key)
     gossip_identity_destroy(identity);
 }
 
-static void test_counted_use_is_for_one_key_and_ends(void **state)
+static void test_counted_use_is_for_one_key_and_ends(void **)
 {
     struct invite_line line;
 
-    (void)state;
     assert_int_equal(start(""), GOSSIP_OK);
     line = invite("", "");
     use_for(1);
@@ -121,11 +120,10 @@ static void test_counted_use_is_for_one_key_and_ends(void **state)
     assert_int_equal(join(&line, 2, 0), INVITE_LATE);
 }
 
-static void test_what_the_book_cannot_save(void **state)
+static void test_what_the_book_cannot_save(void **)
 {
     struct invite_line line;
 
-    (void)state;
     assert_int_equal(start(""), GOSSIP_OK);
     line = invite("", "");
     assert_int_equal(mkdir("a/invitations.new", 0700), 0);
@@ -140,11 +138,10 @@ static void test_what_the_book_cannot_save(void **state)
     assert_int_equal(join(&line, 1, 0), INVITE_REVOKED);
 }
 
-static void test_guest_stays_a_guest(void **state)
+static void test_guest_stays_a_guest(void **)
 {
     struct invite_line line;
 
-    (void)state;
     assert_int_equal(start(""), GOSSIP_OK);
     assert_int_equal(ask("a", "POST /v1/invitations?rights=all"), 400);
     assert_int_equal(ask_over(dial("a"), "POST /v1/invitations", "", "no key"), 400);
@@ -160,14 +157,13 @@ static void test_guest_stays_a_guest(void **state)
     assert_int_equal(granted.certificate.rights, GOSSIP_EXPIRE_AFTER(60));
 }
 
-static void test_given_key_serves_only_its_invitations(void **state)
+static void test_given_key_serves_only_its_invitations(void **)
 {
     char key[GOSSIP_IDENTITY_TEXT_MAX] = "";
     int file = open("a/cluster.key", O_RDONLY);
     struct invite_line without;
     struct invite_line with;
 
-    (void)state;
     assert_true(read(file, key, sizeof(key) - 1) > 0);
     close(file);
     assert_int_equal(start(""), GOSSIP_OK);
@@ -195,14 +191,13 @@ static void test_given_key_serves_only_its_invitations(void **state)
     assert_int_equal(join(&with, 2, 0), INVITE_ADMITTED);
 }
 
-static void test_given_key_is_of_no_use_after_a_renewal(void **state)
+static void test_given_key_is_of_no_use_after_a_renewal(void **)
 {
     char key[GOSSIP_IDENTITY_TEXT_MAX];
     struct gossip_cluster *cluster;
     struct gossip_cluster *next;
     struct invite_line line;
 
-    (void)state;
     assert_int_equal(directory_cluster("a/cluster.key", &cluster), EXIT_OK);
     gossip_cluster_to_text(cluster, key);
     assert_int_equal(start(""), GOSSIP_OK);
@@ -225,5 +220,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_given_key_is_of_no_use_after_a_renewal, enter, leave),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -25,7 +25,7 @@
 #include "transport/address.h"
 
 /* They are only read, so nothing listens. */
-static void test_unsafe_options_are_refused(void **state)
+static void test_unsafe_options_are_refused(void **)
 {
     static const char *const rows[] = {
         "--http=192.0.2.1:80", "--http=:80",         "--http-open",     "--page=192.0.2.1:80",
@@ -34,12 +34,11 @@ static void test_unsafe_options_are_refused(void **state)
         "--budget=eventsx1",   "--restorable=2",     "--rate-max=1",
     };
 
-    (void)state;
     for (size_t i = 0; i <= sizeof(rows) / sizeof(rows[0]); i++) {
         char texts[3][32] = {"--dir=a", "--listen=127.0.0.1:0"};
         struct command_line line = {
             .command = &(struct command){.name = "node", .options = node_option_table},
-            .words = (char *[]){texts[0], texts[1], texts[2], NULL}};
+            .words = (char *[]){texts[0], texts[1], texts[2], nullptr}};
         struct node_options options;
         bool is_read;
 
@@ -47,35 +46,33 @@ static void test_unsafe_options_are_refused(void **state)
         complain_into(why, sizeof(why));
         is_read = node_options_read(&line, &options) == GOSSIP_OK;
         settings_clear(&options.settings);
-        complain_into(NULL, 0);
+        complain_into(nullptr, 0);
         if (is_read != (i == 0))
             fail_msg("%s", texts[2]);
     }
 }
 
-static void test_options_reach_the_node(void **state)
+static void test_options_reach_the_node(void **)
 {
     const struct gossip_options *options;
 
-    (void)state;
     assert_int_equal(start(""), GOSSIP_OK);
     options = &server->gossip->options;
     assert_true(host_is_restorable(server->gossip));
-    assert_true(options->retention == NULL && options->saver != NULL);
+    assert_true(options->retention == nullptr && options->saver != nullptr);
     assert_int_equal(start("--restorable=no --keep 1h --store-max 8MB --absent-after 1h"),
                      GOSSIP_OK);
     options = &server->gossip->options;
     assert_int_equal(options->flags, GOSSIP_ASK_VERSIONS | GOSSIP_NEVER_RESTORED);
-    assert_true(options->retention != NULL && options->store_max >= 8000000);
+    assert_true(options->retention != nullptr && options->store_max >= 8000000);
     assert_int_equal(options->absent_ms, 60 * MINUTE_MS);
 }
 
-static void test_new_node_replaces_no_file(void **state)
+static void test_new_node_replaces_no_file(void **)
 {
     static const char *const names[] = {"b/node.key", "b/store.db", "b/cluster.key",
                                         "b/node.key.next"};
 
-    (void)state;
     assert_int_equal(mkdir("b", 0700), 0);
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
         close(creat(names[i], 0600));
@@ -85,11 +82,10 @@ static void test_new_node_replaces_no_file(void **state)
     }
 }
 
-static void test_writer_is_answered_at_the_end(void **state)
+static void test_writer_is_answered_at_the_end(void **)
 {
     int client;
 
-    (void)state;
     assert_int_equal(start(""), GOSSIP_OK);
     client = dial("a");
     say(client, "PUT /v1/value?key=k&received_by=1&timeout_ms=3600000", "", "v");
@@ -98,16 +94,15 @@ static void test_writer_is_answered_at_the_end(void **state)
     pass(1);
     assert_non_null(server->gossip->unconfirmed.first);
     gossip_server_close(server);
-    server = NULL;
+    server = nullptr;
     assert_int_equal(hear(client), 504);
 }
 
 /* Its memory may be ahead of its store. */
-static void test_node_that_has_failed_shows_nothing(void **state)
+static void test_node_that_has_failed_shows_nothing(void **)
 {
     const char *answer;
 
-    (void)state;
     assert_int_equal(start(""), GOSSIP_OK);
     server->gossip->failed = GOSSIP_ERR_IO;
     assert_int_equal(gossip_server_run(server, 0), GOSSIP_ERR_IO);
@@ -126,5 +121,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_node_that_has_failed_shows_nothing, enter, leave),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -32,9 +32,8 @@ static mode_t mode_of(const char *path)
     return status.st_mode & 0777;
 }
 
-static void test_each_socket_has_its_mode_and_rights(void **state)
+static void test_each_socket_has_its_mode_and_rights(void **)
 {
-    (void)state;
     for (mode_t mask = 0; mask <= 077; mask += 077) {
         mode_t before = umask(mask);
 
@@ -52,12 +51,11 @@ static void test_each_socket_has_its_mode_and_rights(void **state)
     assert_int_equal(start("--readers a"), GOSSIP_ERR_INVALID);
 }
 
-static void test_readers_cannot_take_all_descriptors(void **state)
+static void test_readers_cannot_take_all_descriptors(void **)
 {
     int clients[160];
     int late;
 
-    (void)state;
     assert_int_equal(start("--readers r"), GOSSIP_OK);
     for (size_t i = 0; i < sizeof(clients) / sizeof(clients[0]); i++) {
         clients[i] = dial("r");
@@ -90,7 +88,7 @@ static void gather(const char *directory, size_t count, const char *line, const 
         skip();
     while (count-- > 0) {
         crowd[crowd_count] = dial(directory);
-        if (line != NULL)
+        if (line != nullptr)
             say(crowd[crowd_count], line, headers, body);
         crowd_count++;
         pass(0);
@@ -112,7 +110,7 @@ static uint64_t figure(const char *name)
 
     assert_int_equal(gossip_server_ask(server, "GET /metrics", false, &metrics), 200);
     assert_non_null(strstr(metrics, name));
-    return strtoull(strstr(metrics, name) + strlen(name), NULL, 10);
+    return strtoull(strstr(metrics, name) + strlen(name), nullptr, 10);
 }
 
 #define FULL(socket, kind) figure("_share_full_total{socket=\"" socket "\",kind=\"" kind "\"} ")
@@ -127,27 +125,26 @@ static int ask_within(int client, const char *line, const char *headers, unsigne
     return hear(client);
 }
 
-static void test_probes_and_verbs_pass_idle_connections(void **state)
+static void test_probes_and_verbs_pass_idle_connections(void **)
 {
     char text[4096] = "";
     int log[2];
     int late;
 
-    (void)state;
     assert_int_equal(pipe2(log, O_NONBLOCK), 0);
     snprintf(text, sizeof(text), "--readers r --log-fd %d", log[1]);
     assert_int_equal(start(text), GOSSIP_OK);
-    gather("a", 512, NULL, NULL, NULL);
+    gather("a", 512, nullptr, nullptr, nullptr);
     assert_int_equal(FULL("own", "connections"), 0);
     assert_int_equal(ask_within(dial("a"), "GET /v1/clock", VERB, 100), 200);
     late = dial("a");
     say(late, "PUT /v1/value?key=k", "", "v");
-    gather("a", 100, NULL, NULL, NULL);
+    gather("a", 100, nullptr, nullptr, nullptr);
     assert_int_equal(ask_within(dial("a"), "GET /healthz", "", 3000), 200);
     assert_int_equal(ask_within(dial("a"), "POST /v1/prune?all", VERB, 100), 200);
     assert_int_equal(hear(late), 503);
     assert_non_null(strstr(answered, "nothing was done"));
-    assert_int_equal(strtol(strstr(answered, "Length: ") + 8, NULL, 10),
+    assert_int_equal(strtol(strstr(answered, "Length: ") + 8, nullptr, 10),
                      strlen(strstr(answered, "\r\n\r\n") + 4));
     assert_int_equal(gossip_last_delivery(server->gossip), 0);
     assert_int_equal(figure("gossip_api_connections{socket=\"own\"} "), 512);
@@ -158,14 +155,14 @@ static void test_probes_and_verbs_pass_idle_connections(void **state)
     disperse();
 
     /* An extra place is for one request, and at this socket only for a probe. */
-    gather("r", 160, NULL, NULL, NULL);
+    gather("r", 160, nullptr, nullptr, nullptr);
     late = dial("r");
     assert_true(dprintf(late, "GET /readyz HTTP/1.1\r\nHost: n\r\n\r\n") > 0);
     assert_int_equal(hear(late), 200);
     assert_non_null(strstr(answered, "Connection: close"));
     late = dial("r");
     say(late, "GET /v1/clock", VERB, "");
-    gather("r", 20, NULL, NULL, NULL);
+    gather("r", 20, nullptr, nullptr, nullptr);
     assert_int_equal(ask_within(dial("r"), "GET /healthz", "", 3000), 200);
     assert_int_equal(hear(late), 503);
     disperse();
@@ -175,11 +172,10 @@ static void test_probes_and_verbs_pass_idle_connections(void **state)
 }
 
 /* With few descriptors, streams and waits share their places. */
-static void test_verbs_pass_watchers(void **state)
+static void test_verbs_pass_watchers(void **)
 {
     struct rlimit limit;
 
-    (void)state;
     getrlimit(RLIMIT_NOFILE, &limit);
     limit.rlim_cur = 1024;
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &limit), 0);
@@ -240,9 +236,8 @@ static void gather_conditions(size_t count)
     }
 }
 
-static void test_conditions_take_no_place_from_others(void **state)
+static void test_conditions_take_no_place_from_others(void **)
 {
-    (void)state;
     start_without_values(HTTP_DESCRIPTORS);
     gather_conditions(310);
     assert_int_equal(ask_within(dial("w"), "GET /v1/value?key=k&partial=1", "", 20), 200);
@@ -256,9 +251,8 @@ static void test_conditions_take_no_place_from_others(void **state)
     disperse();
 }
 
-static void test_conditions_give_way_with_few_descriptors(void **state)
+static void test_conditions_give_way_with_few_descriptors(void **)
 {
-    (void)state;
     start_without_values(1024);
     gather_conditions(160);
     assert_int_equal(count_answered(), 0);
@@ -267,42 +261,40 @@ static void test_conditions_give_way_with_few_descriptors(void **state)
     disperse();
 }
 
-static void test_each_socket_has_its_waiting_writes(void **state)
+static void test_each_socket_has_its_waiting_writes(void **)
 {
     static const struct gossip_publication own = {.size = sizeof(own), .received_by = 1};
     static char lines[4096 + 1];
 
-    (void)state;
     memset(lines, '\n', sizeof(lines) - 1);
     assert_int_equal(start("--writers w"), GOSSIP_OK);
     gather("w", 4, "POST /v1/events?lines&received_by=1&timeout_ms=1h", "", lines);
     assert_int_equal(ask("w", "PUT /v1/value?key=k&received_by=1"), 503);
     assert_int_equal(FULL("writers", "writes"), 1);
     assert_int_equal(ask("a", "PUT /v1/value?key=k&received_by=1&timeout_ms=1"), 504);
-    assert_int_equal(gossip_publish_with(server->gossip, &own, &(uint64_t){0}), GOSSIP_OK);
+    assert_int_equal(gossip_publish_with(server->gossip, &own, &(uint64_t){}), GOSSIP_OK);
     disperse();
     assert_int_equal(ask("w", "PUT /v1/value?key=k&received_by=1&timeout_ms=1"), 504);
 }
 
 /* Until the next commit, writes wait in memory. */
-static void test_each_socket_has_its_unsaved_writes(void **state)
+static void test_each_socket_has_its_unsaved_writes(void **)
 {
     static const char data[1000000];
     size_t count = 0;
 
-    (void)state;
     assert_int_equal(start("--payload-max 1000000"), GOSSIP_OK);
-    while (gossip_publish(server->gossip, data, sizeof(data), &(uint64_t){0}) == GOSSIP_OK)
+    while (gossip_publish(server->gossip, data, sizeof(data), &(uint64_t){}) == GOSSIP_OK)
         count++;
-    while (gossip_publish(server->gossip, data, 0, &(uint64_t){0}) == GOSSIP_OK)
+    while (gossip_publish(server->gossip, data, 0, &(uint64_t){}) == GOSSIP_OK)
         count++;
     assert_int_equal(count, 65536);
     host_serve(server->gossip, 1);
-    assert_int_equal(gossip_publish(server->gossip, data, sizeof(data), &(uint64_t){0}), GOSSIP_OK);
+    assert_int_equal(gossip_publish(server->gossip, data, sizeof(data), &(uint64_t){}), GOSSIP_OK);
     server->error = GOSSIP_ERR_IO; /* Saves the time for that commit. */
 }
 
-static void test_unread_answers_have_a_limit(void **state)
+static void test_unread_answers_have_a_limit(void **)
 {
     static char data[1000000];
     const struct gossip_publication put = {
@@ -310,10 +302,9 @@ static void test_unread_answers_have_a_limit(void **state)
     const char *unread = "gossip_api_unread_bytes{socket=\"readers\"} ";
     int late;
 
-    (void)state;
     memset(data, 'x', sizeof(data));
     assert_int_equal(start("--readers r --payload-max 1000000"), GOSSIP_OK);
-    assert_int_equal(gossip_publish_with(server->gossip, &put, &(uint64_t){0}), GOSSIP_OK);
+    assert_int_equal(gossip_publish_with(server->gossip, &put, &(uint64_t){}), GOSSIP_OK);
     pass(1);
     gather("r", 80, "GET /v1/value?key=k", "", "");
     assert_in_range(figure(unread), 64 << 20, 65 << 20);
@@ -346,7 +337,7 @@ static void test_unread_answers_have_a_limit(void **state)
 }
 
 /* As with `gossip view | less`. */
-static void test_unread_verb_is_not_broken_off(void **state)
+static void test_unread_verb_is_not_broken_off(void **)
 {
     static char data[1000000];
     const struct gossip_publication put = {
@@ -355,10 +346,9 @@ static void test_unread_verb_is_not_broken_off(void **state)
     ssize_t count = -1;
     int verb;
 
-    (void)state;
     memset(data, 'x', sizeof(data));
     assert_int_equal(start("--payload-max 1000000"), GOSSIP_OK);
-    assert_int_equal(gossip_publish_with(server->gossip, &put, &(uint64_t){0}), GOSSIP_OK);
+    assert_int_equal(gossip_publish_with(server->gossip, &put, &(uint64_t){}), GOSSIP_OK);
     pass(1);
     say(verb = dial("a"), "GET /v1/view?dump", VERB, "");
     gather("a", 80, "GET /v1/value?key=k", "", "");
@@ -373,11 +363,10 @@ static void test_unread_verb_is_not_broken_off(void **state)
     disperse();
 }
 
-static void test_watch_has_a_heartbeat(void **state)
+static void test_watch_has_a_heartbeat(void **)
 {
     int clients[2];
 
-    (void)state;
     assert_int_equal(start(""), GOSSIP_OK);
     for (int i = 0; i < 2; i++)
         say(clients[i] = dial("a"), i == 0 ? "GET /v1/watch" : "GET /v1/watch?heartbeat", "", "");
@@ -401,9 +390,8 @@ static int ask_as(uid_t user, const char *directory)
     return ask_over(client, "GET /v1/clock", "", "");
 }
 
-static void test_own_socket_serves_no_other_user(void **state)
+static void test_own_socket_serves_no_other_user(void **)
 {
-    (void)state;
     if (geteuid() != 0 || chown("a", USER, USER) < 0)
         skip(); /* Only root can ask as another user. */
     assert_int_equal(chown("a/node.key", USER, USER) + chown("a/store.db", USER, USER), 0);
@@ -415,14 +403,13 @@ static void test_own_socket_serves_no_other_user(void **state)
     assert_int_equal(ask_as(USER + 1, "r"), 200);
 }
 
-static void test_write_that_is_not_understood_is_refused(void **state)
+static void test_write_that_is_not_understood_is_refused(void **)
 {
     static const char *const headers[] = {"If-Match: x\r\n", "If-None-Match: *\r\n",
                                           "If-Unmodified-Since: x\r\n", "Content-Range: x\r\n"};
     const char *answer;
     int client;
 
-    (void)state;
     assert_int_equal(start(""), GOSSIP_OK);
     for (size_t i = 0; i < sizeof(headers) / sizeof(headers[0]); i++) {
         assert_int_equal(ask_over(dial("a"), "PUT /v1/value?key=k", headers[i], ""), 400);
@@ -450,13 +437,12 @@ static void test_write_that_is_not_understood_is_refused(void **state)
         GOSSIP_ERR_INVALID);
 }
 
-static void test_body_without_an_end_is_cut_off(void **state)
+static void test_body_without_an_end_is_cut_off(void **)
 {
     static const char spaces[1 << 16];
     size_t sent = 0;
     int client;
 
-    (void)state;
     assert_int_equal(start(""), GOSSIP_OK);
     client = dial("a");
     assert_true(dprintf(client, "PUT /v1/value?key=k HTTP/1.1\r\nHost: a\r\n"
@@ -486,9 +472,8 @@ static int ask_port(const struct port *port, const char *line)
     return ask_over(dial_port(port), line, "Host: other.example\r\n", "");
 }
 
-static void test_ports_serve_only_whom_they_should(void **state)
+static void test_ports_serve_only_whom_they_should(void **)
 {
-    (void)state;
     assert_int_equal(start("--http 127.0.0.1:0 --page 0"), GOSSIP_OK);
     assert_true(address_is_loopback(&server->page.address));
     assert_int_equal(ask_port(&server->probes, "GET /healthz"), 403);
@@ -503,9 +488,8 @@ static void test_ports_serve_only_whom_they_should(void **state)
     assert_int_equal(ask("a", "POST /v1/faults"), 403);
 }
 
-static void test_probes_pass_idle_connections_at_a_port(void **state)
+static void test_probes_pass_idle_connections_at_a_port(void **)
 {
-    (void)state;
     assert_int_equal(start("--http 127.0.0.1:0"), GOSSIP_OK);
     while (crowd_count < 300)
         crowd[crowd_count++] = dial_port(&server->probes);
@@ -536,5 +520,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_probes_pass_idle_connections_at_a_port, enter, leave),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

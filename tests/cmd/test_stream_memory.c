@@ -2,7 +2,7 @@
 #include "tests/cmd/api_world.h"
 #include "tests/support/allocation.h"
 
-enum { EVENTS = 3 };
+constexpr int EVENTS = 3;
 
 /* Reads until there is nothing more, while the nth allocation fails. Returns what ended it. */
 static int read_all(struct api_stream *stream, size_t nth, struct text *ret_text)
@@ -34,7 +34,7 @@ static void check_stream(const char *path, enum form form, int end)
                            "hundred and twenty-eight bytes, and has to grow.");
     for (size_t nth = 1; has_failed; nth++) {
         struct api_response response = request(node, "GET", path, none, form);
-        struct text text = {0};
+        struct text text = {};
         size_t lines = 0;
         int result;
 
@@ -55,16 +55,14 @@ static void check_stream(const char *path, enum form form, int end)
     destroy_world(world);
 }
 
-static void test_watch(void **state)
+static void test_watch(void **)
 {
-    (void)state;
     check_stream("/v1/watch", JSON, API_STREAM_WAITS);
     check_stream("/v1/watch", PLAIN, API_STREAM_WAITS);
 }
 
-static void test_log(void **state)
+static void test_log(void **)
 {
-    (void)state;
     check_stream("/v1/log", JSON, 0);
     check_stream("/v1/log", PLAIN, 0);
 }
@@ -76,5 +74,5 @@ int main(void)
         cmocka_unit_test(test_log),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-static void test_escapes(void **state)
+static void test_escapes(void **)
 {
     static const struct {
         const char *bytes;
@@ -36,10 +36,9 @@ static void test_escapes(void **state)
         {"\xf4\x90\x80\x80", 4, "\\xf4\\x90\\x80\\x80", "\\xf4\\x90\\x80\\x80"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        struct text terminal = {0};
-        struct text ascii = {0};
+        struct text terminal = {};
+        struct text ascii = {};
 
         text_add_escaped(&terminal, cases[i].bytes, cases[i].size, TEXT_ESCAPE_TERMINAL);
         text_add_escaped(&ascii, cases[i].bytes, cases[i].size, TEXT_ESCAPE_ASCII);
@@ -52,26 +51,24 @@ static void test_escapes(void **state)
 }
 
 /* A line of a script is shown as it was written, but for what steers a terminal. */
-static void test_script(void **state)
+static void test_script(void **)
 {
     static const char line[] = "publish n1 \"a\\n\\\\b\" \x1b";
-    struct text shown = {0};
+    struct text shown = {};
 
-    (void)state;
     text_add_escaped(&shown, line, strlen(line), TEXT_ESCAPE_SCRIPT);
     assert_string_equal(shown.data, "publish n1 \"a\\n\\\\b\" \\x1b");
     text_clear(&shown);
 }
 
 /* Whatever the bytes: nothing below a space, no DEL, and in ASCII nothing above it. */
-static void test_no_byte_steers(void **state)
+static void test_no_byte_steers(void **)
 {
-    (void)state;
     for (unsigned first = 0; first < 256; first++) {
         for (unsigned second = 0; second < 256; second++) {
             uint8_t bytes[] = {(uint8_t)first, (uint8_t)second};
-            struct text terminal = {0};
-            struct text ascii = {0};
+            struct text terminal = {};
+            struct text ascii = {};
 
             text_add_escaped(&terminal, bytes, 2, TEXT_ESCAPE_TERMINAL);
             text_add_escaped(&ascii, bytes, 2, TEXT_ESCAPE_ASCII);
@@ -86,7 +83,7 @@ static void test_no_byte_steers(void **state)
     }
 }
 
-static void test_times(void **state)
+static void test_times(void **)
 {
     static const struct {
         uint64_t time_ms;
@@ -100,9 +97,8 @@ static void test_times(void **state)
         {UINT64_C(281474976710655), "9999-12-31T23:59:59.999Z"}, /* 48 bits. */
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        struct text text = {0};
+        struct text text = {};
 
         text_add_time(&text, cases[i].time_ms);
         assert_string_equal(text.data, cases[i].shown);
@@ -110,12 +106,11 @@ static void test_times(void **state)
     }
 }
 
-static void test_grows(void **state)
+static void test_grows(void **)
 {
-    struct text text = {0};
+    struct text text = {};
     char expected[3001];
 
-    (void)state;
     for (size_t i = 0; i < 1000; i++) {
         text_print(&text, "%s", "ab");
         text_add_bytes(&text, "c", 1);
@@ -141,5 +136,5 @@ int main(void)
         cmocka_unit_test(test_grows),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -21,7 +21,7 @@ static struct token_entry entry(uint8_t id, uint8_t head, uint64_t seq)
 
 static char *write(struct token_entry *entries, size_t count)
 {
-    struct text text = {0};
+    struct text text = {};
 
     token_write(cluster, entries, count, &text);
     assert_false(text.failed);
@@ -30,7 +30,7 @@ static char *write(struct token_entry *entries, size_t count)
 
 static void assert_refused(const uint8_t *key, const char *text, int error, const char *part)
 {
-    struct text explanation = {0};
+    struct text explanation = {};
     struct token token;
 
     assert_int_equal(token_read(key, text, &token, &explanation), error);
@@ -41,24 +41,23 @@ static void assert_refused(const uint8_t *key, const char *text, int error, cons
 }
 
 /* The bytes of docs/reference/protocol.md, "Tokens": they never change. */
-static void test_golden(void **state)
+static void test_golden(void **)
 {
     static const struct {
         struct token_entry entries[3];
         size_t count;
         const char *text;
     } cases[] = {
-        {{{{0}, {0}, 0}}, 0, "c1wQV-Eqt7saQ"},
+        {{{{}, {}, 0}}, 0, "c1wQV-Eqt7saQ"},
         {{{{1, 2, 3, 4, 5, 6, 7, 8}, {9, 10, 11, 12}, 3}}, 1, "c1wQV-EgECAwQFBgcICQoLDAPgxXHk"},
-        {{{{2}, {0}, GOSSIP_COUNTER_MAX}, {{1}, {0xff}, 1}},
+        {{{{2}, {}, GOSSIP_COUNTER_MAX}, {{1}, {0xff}, 1}},
          2,
          "c1wQV-EgEAAAAAAAAA_wAAAAECAAAAAAAAAAAAAACAgICAgICAgEAuyf-H"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct token_entry entries[3];
-        struct text explanation = {0};
+        struct text explanation = {};
         struct token token;
         char *text;
 
@@ -72,12 +71,11 @@ static void test_golden(void **state)
     }
 }
 
-static void test_refusals(void **state)
+static void test_refusals(void **)
 {
     struct token_entry entries[] = {entry(1, 2, 3), entry(2, 2, 400)};
     char *text = write(entries, 2);
 
-    (void)state;
     assert_refused(other_cluster, text, GOSSIP_ERR_FOREIGN, "another cluster");
     assert_refused(cluster, "", GOSSIP_ERR_INVALID, "\"\" is no token");
     assert_refused(cluster, "c", GOSSIP_ERR_INVALID, "is no token");
@@ -92,14 +90,13 @@ static void test_refusals(void **state)
 }
 
 /* Whose ids begin alike, of those none can be said to be seen. */
-static void test_same_short_id(void **state)
+static void test_same_short_id(void **)
 {
     struct token_entry entries[] = {entry(2, 0, 5), entry(1, 0, 3), entry(2, 0, 7)};
     char *text = write(entries, 3);
-    struct text explanation = {0};
+    struct text explanation = {};
     struct token token;
 
-    (void)state;
     assert_int_equal(token_read(cluster, text, &token, &explanation), GOSSIP_OK);
     assert_int_equal(token.count, 1);
     assert_true(token.entries[0].id[0] == 1);
@@ -121,18 +118,17 @@ static size_t draw(uint64_t *random, struct token_entry *entries)
     return count;
 }
 
-static void test_round_trip(void **state)
+static void test_round_trip(void **)
 {
     uint64_t random = random_start();
 
-    (void)state;
     for (int i = 0; i < 2000; i++) {
         struct token_entry entries[6];
         size_t count = draw(&random, entries);
         char *text = write(entries, count);
-        struct text explanation = {0};
+        struct text explanation = {};
         struct token token;
-        uint8_t absent[GOSSIP_ID_SIZE] = {0};
+        uint8_t absent[GOSSIP_ID_SIZE] = {};
 
         assert_int_equal(strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
                                       "0123456789-_"),
@@ -140,7 +136,7 @@ static void test_round_trip(void **state)
         assert_int_equal(token_read(cluster, text, &token, &explanation), GOSSIP_OK);
         assert_int_equal(token.count, count);
         for (size_t j = 0; j < count; j++) {
-            uint8_t id[GOSSIP_ID_SIZE] = {0};
+            uint8_t id[GOSSIP_ID_SIZE] = {};
             const struct token_entry *found;
 
             memcpy(id, entries[j].id, TOKEN_ID_SIZE);
@@ -156,19 +152,18 @@ static void test_round_trip(void **state)
 }
 
 /* One character that is another, is missing or is one too many: each is told. */
-static void test_damage(void **state)
+static void test_damage(void **)
 {
     static const char characters[] =
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_ =.\n";
     uint64_t random = random_start();
 
-    (void)state;
     for (int i = 0; i < 20; i++) {
         struct token_entry entries[6];
         char *text = write(entries, draw(&random, entries));
         size_t length = strlen(text);
         char *altered = malloc(length + 2);
-        struct text explanation = {0};
+        struct text explanation = {};
         struct token token;
 
         assert_non_null(altered);
@@ -200,17 +195,16 @@ static void test_damage(void **state)
 }
 
 /* Whatever bytes: refused, or written the same again. */
-static void test_any_bytes(void **state)
+static void test_any_bytes(void **)
 {
     static const char characters[] =
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
     uint64_t random = random_start();
 
-    (void)state;
     for (int i = 0; i < 20000; i++) {
         char text[80] = "c1";
         size_t length = 2 + (size_t)random_below(&random, 70);
-        struct text explanation = {0};
+        struct text explanation = {};
         struct token token;
 
         for (size_t j = 2; j < length; j++)
@@ -229,5 +223,5 @@ int main(void)
         cmocka_unit_test(test_damage),        cmocka_unit_test(test_any_bytes),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -15,7 +15,7 @@ static uint64_t amount_of(const char *text, enum measure measure)
     return units_read(text, strlen(text), measure, 0, &amount) ? REFUSED : amount;
 }
 
-static void test_spellings(void **state)
+static void test_spellings(void **)
 {
     static const struct {
         enum measure measure;
@@ -35,16 +35,14 @@ static void test_spellings(void **state)
         {MEASURE_RATE, "64KiB/s", 65536},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         if (amount_of(cases[i].text, cases[i].measure) != cases[i].amount)
             fail_msg("\"%s\" is read wrongly", cases[i].text);
     }
 }
 
-static void test_what_is_written_is_read(void **state)
+static void test_what_is_written_is_read(void **)
 {
-    (void)state;
     for (enum measure measure = MEASURE_TIME; measure <= MEASURE_RATE; measure++) {
         for (uint64_t round = 1; round < UNITS_MAX / 2000; round *= measure ? 32 : 60) {
             for (uint64_t times = 0; times < 2000; times++)
@@ -54,12 +52,11 @@ static void test_what_is_written_is_read(void **state)
     }
 }
 
-static void test_two_meanings_are_refused(void **state)
+static void test_two_meanings_are_refused(void **)
 {
     enum measure measure;
     uint64_t amount;
 
-    (void)state;
     assert_non_null(units_read_any("90m", &measure, &amount));
     assert_null(units_read_any("90min", &measure, &amount));
     assert_int_equal(measure, MEASURE_TIME);
@@ -73,5 +70,5 @@ int main(void)
         cmocka_unit_test(test_two_meanings_are_refused),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

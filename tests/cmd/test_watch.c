@@ -6,11 +6,11 @@
 #include "cmd/server/api/state.h"
 #include "gossip/values.h"
 
-enum { LINE_SIZE = 4096 };
+constexpr int LINE_SIZE = 4096;
 
 static struct arguments after(const char *where)
 {
-    return (struct arguments){{"after", NULL}, {where, NULL}};
+    return (struct arguments){{"after", nullptr}, {where, nullptr}};
 }
 
 static struct api_response watch(struct node *node, struct arguments arguments, enum form form)
@@ -69,14 +69,13 @@ static void assert_shows(struct api_stream *stream, const char *data)
     assert_string_equal(shown, data);
 }
 
-static void test_follows(void **state)
+static void test_follows(void **)
 {
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
     struct api_response response = watch(node, none, JSON);
     char buffer[16];
 
-    (void)state;
     assert_string_equal(response.type, "application/x-ndjson");
     assert_false(api_stream_is_ready(response.stream));
     assert_int_equal(api_stream_read(response.stream, buffer, 16), API_STREAM_WAITS);
@@ -97,15 +96,14 @@ static void test_follows(void **state)
     destroy_world(world);
 }
 
-static void test_count(void **state)
+static void test_count(void **)
 {
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
     struct api_response response;
-    struct arguments two = {{"count", NULL}, {"2", NULL}};
+    struct arguments two = {{"count", nullptr}, {"2", nullptr}};
     char buffer[16];
 
-    (void)state;
     publish_text(node, "a");
     response = watch(node, two, JSON);
     assert_shows(response.stream, "a");
@@ -117,7 +115,7 @@ static void test_count(void **state)
     api_response_clear(&response);
     for (size_t i = 0; i < 5; i++) {
         static const char *const wrong[] = {"0", "", "-1", "1x", "9999999999999999999"};
-        struct arguments count = {{"count", NULL}, {wrong[i], NULL}};
+        struct arguments count = {{"count", nullptr}, {wrong[i], nullptr}};
 
         assert_error(request(node, "GET", "/v1/watch", count, JSON), 400, EXIT_USAGE, "count");
     }
@@ -125,13 +123,12 @@ static void test_count(void **state)
 }
 
 /* Each cursor goes on where its line has ended, at the other node too. */
-static void test_cursors(void **state)
+static void test_cursors(void **)
 {
     struct world *world = make_world("n1", "n2");
     char cursors[6][LINE_SIZE];
     struct api_response response;
 
-    (void)state;
     for (int i = 0; i < 3; i++) {
         publish_text(&world->nodes[0], (char[]){"ace"[i], 0});
         publish_text(&world->nodes[1], (char[]){"bdf"[i], 0});
@@ -177,7 +174,7 @@ static void test_cursors(void **state)
     destroy_world(world);
 }
 
-static void test_after_dot(void **state)
+static void test_after_dot(void **)
 {
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
@@ -185,7 +182,6 @@ static void test_after_dot(void **state)
     char line[LINE_SIZE];
     char cursor[LINE_SIZE];
 
-    (void)state;
     publish_text(node, "a");
     publish_text(&world->nodes[1], "b");
     converge(world, 2);
@@ -206,7 +202,7 @@ static void test_after_dot(void **state)
 }
 
 /* A cursor that does not fit is told, and nothing is passed over for it. */
-static void test_cursor_that_does_not_fit(void **state)
+static void test_cursor_that_does_not_fit(void **)
 {
     struct world *world = make_world("n1", "n2");
     struct world *other = make_world("n1", "n2");
@@ -214,7 +210,6 @@ static void test_cursor_that_does_not_fit(void **state)
     char line[LINE_SIZE];
     char cursor[LINE_SIZE];
 
-    (void)state;
     publish_text(&world->nodes[0], "a");
     publish_text(&world->nodes[1], "b");
     converge(world, 2);
@@ -249,16 +244,15 @@ static void test_cursor_that_does_not_fit(void **state)
     destroy_world(world);
 }
 
-static void test_current_follows_what_was_there(void **state)
+static void test_current_follows_what_was_there(void **)
 {
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
     struct api_response response;
     char line[LINE_SIZE];
 
-    (void)state;
     publish_text(node, "a");
-    response = watch(node, (struct arguments){{"current", NULL}, {"1", NULL}}, JSON);
+    response = watch(node, (struct arguments){{"current", nullptr}, {"1", nullptr}}, JSON);
     publish_text(node, "b");
     read_line(response.stream, line);
     read_line(response.stream, line);
@@ -268,16 +262,15 @@ static void test_current_follows_what_was_there(void **state)
     destroy_world(world);
 }
 
-static void test_text(void **state)
+static void test_text(void **)
 {
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
-    struct arguments cursors = {{"cursors", NULL}, {"1", NULL}};
+    struct arguments cursors = {{"cursors", nullptr}, {"1", nullptr}};
     struct api_response response;
     char line[LINE_SIZE];
     char with[LINE_SIZE];
 
-    (void)state;
     assert_answer(publish(node, "\x1b[2J\n", 5, PLAIN), 200, EXIT_OK, "n1:1\n");
     response = watch(node, none, PLAIN);
     read_line(response.stream, line);
@@ -296,26 +289,26 @@ static void test_text(void **state)
 
 static struct api_response wait_for(struct node *node, const char *name, const char *value)
 {
-    return request(node, "GET", "/v1/wait", (struct arguments){{name, NULL}, {value, NULL}}, JSON);
+    return request(node, "GET", "/v1/wait", (struct arguments){{name, nullptr}, {value, nullptr}},
+                   JSON);
 }
 
 static void read_token(struct node *node, char ret_token[LINE_SIZE])
 {
-    struct arguments token = {{"token", NULL}, {"1", NULL}};
+    struct arguments token = {{"token", nullptr}, {"1", nullptr}};
     struct api_response response = request(node, "GET", "/v1/clock", token, PLAIN);
 
     snprintf(ret_token, LINE_SIZE, "%.*s", (int)response.body.size - 1, response.body.data);
     api_response_clear(&response);
 }
 
-static void test_wait_clock(void **state)
+static void test_wait_clock(void **)
 {
     struct world *world = make_world("n1", "n2");
     struct api_response response;
     struct api_response late;
     char token[LINE_SIZE];
 
-    (void)state;
     publish_text(&world->nodes[0], "a");
     publish_text(&world->nodes[0], "b");
     read_token(&world->nodes[0], token);
@@ -340,18 +333,17 @@ static void test_wait_clock(void **state)
     destroy_world(world);
 }
 
-static void test_wait_in_step(void **state)
+static void test_wait_in_step(void **)
 {
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
     struct api_response response = wait_for(node, "for", "in-step");
-    struct api_response done = {0};
+    struct api_response done = {};
 
-    (void)state;
     assert_true(response.pending);
     assert_true(api_wait_look(node->api, response.wait, true, &done));
     assert_error(done, 504, EXIT_TIMED_OUT, "no other node answers");
-    done = (struct api_response){0};
+    done = (struct api_response){};
     for (int i = 0; i < ROUNDS_MAX && !done.status; i++) {
         run_world(world);
         api_wait_look(node->api, response.wait, false, &done);
@@ -364,7 +356,7 @@ static void test_wait_in_step(void **state)
     assert_true(response.pending);
     assert_true(api_wait_look(node->api, response.wait, true, &done));
     assert_error(done, 504, EXIT_TIMED_OUT, "of 1 node that answers, 1 is not known");
-    done = (struct api_response){0};
+    done = (struct api_response){};
     for (int i = 0; i < ROUNDS_MAX && !done.status; i++) {
         run_world(world);
         api_wait_look(node->api, response.wait, false, &done);
@@ -375,14 +367,13 @@ static void test_wait_in_step(void **state)
     destroy_world(world);
 }
 
-static void test_wait_refusals(void **state)
+static void test_wait_refusals(void **)
 {
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
-    struct arguments both = {{"for", "clock", NULL}, {"in-step", "c1", NULL}};
-    struct arguments late = {{"for", "timeout_ms", NULL}, {"in-step", "86400001", NULL}};
+    struct arguments both = {{"for", "clock", nullptr}, {"in-step", "c1", nullptr}};
+    struct arguments late = {{"for", "timeout_ms", nullptr}, {"in-step", "86400001", nullptr}};
 
-    (void)state;
     assert_error(request(node, "GET", "/v1/wait", none, JSON), 400, EXIT_USAGE, "what to wait for");
     assert_error(request(node, "GET", "/v1/wait", both, JSON), 400, EXIT_USAGE, "what to wait for");
     assert_error(request(node, "GET", "/v1/wait", late, JSON), 400, EXIT_USAGE, "timeout_ms");
@@ -422,7 +413,7 @@ static void read_lines(struct api_stream *stream, struct text *text)
         text_add(text, line);
 }
 
-static void test_other_keys_wake_no_watch(void **state)
+static void test_other_keys_wake_no_watch(void **)
 {
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
@@ -431,7 +422,6 @@ static void test_other_keys_wake_no_watch(void **state)
         watch(node, (struct arguments){{"key", "strict"}, {"k/", "1"}}, JSON);
     char line[LINE_SIZE];
 
-    (void)state;
     publish_text(node, "a");
     write_key(node, "other", "b");
     assert_false(api_stream_is_ready(loose.stream));
@@ -451,9 +441,9 @@ static void test_other_keys_wake_no_watch(void **state)
     destroy_world(world);
 }
 
-static void test_streams_together_show_what_each_shows_alone(void **state)
+static void test_streams_together_show_what_each_shows_alone(void **)
 {
-    enum { FORMS = 9 };
+    constexpr int FORMS = 9;
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
     char cursor[LINE_SIZE];
@@ -474,10 +464,9 @@ static void test_streams_together_show_what_each_shows_alone(void **state)
         {"/v1/watch", {{"key", "senders"}, {"k/", "1"}}, JSON},
     };
     struct api_response responses[2 * FORMS];
-    struct text alone[FORMS] = {{0}};
-    struct text text = {0};
+    struct text alone[FORMS] = {{}};
+    struct text text = {};
 
-    (void)state;
     assert_int_equal(gossip_bootstrap(node->gossip), 1);
     publish_text(node, "a");
     publish_text(&world->nodes[1], "b");
@@ -499,7 +488,7 @@ static void test_streams_together_show_what_each_shows_alone(void **state)
     api_response_clear(&responses[0]);
     text_clear(&text);
     write_key(node, "k/same", "1");
-    write_key(node, "k/a", NULL);
+    write_key(node, "k/a", nullptr);
     write_key(node, "other", "5");
     converge(world, 9);
 
@@ -524,20 +513,19 @@ static void test_streams_together_show_what_each_shows_alone(void **state)
     destroy_world(world);
 }
 
-static void test_idle_time_finishes_a_count_of_keys(void **state)
+static void test_idle_time_finishes_a_count_of_keys(void **)
 {
     struct world *world = make_world("n1", "n2");
     struct node *node = &world->nodes[0];
     struct counting *counting = &node->api->counting;
 
-    (void)state;
     assert_int_equal(gossip_bootstrap(node->gossip), 1);
     publish_text(node, "x");
     for (unsigned i = 0; i < 300; i++) {
         char key[16];
 
         snprintf(key, sizeof(key), "k%u", i);
-        write_key(node, key, i > 0 ? "1" : NULL);
+        write_key(node, key, i > 0 ? "1" : nullptr);
     }
     assert_int_equal(api_count_timeout_ms(node->api), -1);
     assert_null(counting_go_on(counting, node->gossip, 0)); /* A request runs out of time. */
@@ -548,7 +536,7 @@ static void test_idle_time_finishes_a_count_of_keys(void **state)
 
     /* A count is old until the events after it are looked at, which takes less than a new one. */
     for (unsigned i = 0; i < 40; i++)
-        write_key(node, "k1", NULL);
+        write_key(node, "k1", nullptr);
     assert_true(api_count_timeout_ms(node->api) >= 0);
     assert_true(counting_go_on(counting, node->gossip, 0)->age_ms > 0);
     assert_int_equal(counting->count.keys, 299);
@@ -575,5 +563,5 @@ int main(void)
         cmocka_unit_test(test_idle_time_finishes_a_count_of_keys),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

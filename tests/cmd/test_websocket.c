@@ -16,7 +16,7 @@
 #include "gossip/gossip.h"
 #include "transport/address.h"
 
-static void test_urls(void **state)
+static void test_urls(void **)
 {
     static const char *const good[] = {"wss://hub.example.org/gossip", "ws://10.0.0.1:8080",
                                        "wss://[2001:db8::1]:443/a?b=%20",
@@ -36,7 +36,6 @@ static void test_urls(void **state)
                                       "wss://[::1/"};
     struct url url;
 
-    (void)state;
     for (size_t i = 0; i < sizeof(good) / sizeof(*good); i++)
         assert_null(url_check_for_invitation(good[i]));
     for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++)
@@ -44,7 +43,7 @@ static void test_urls(void **state)
             fail_msg("%s is taken", bad[i]);
 }
 
-static void test_an_invitation_leads_to_no_link_local_address(void **state)
+static void test_an_invitation_leads_to_no_link_local_address(void **)
 {
     static const char *const urls[] = {"wss://hub.example.org/gossip", "ws://169.254.0.7/",
                                        "ws://169.254.0.7./",           "ws://0xa9fe0007/",
@@ -53,11 +52,10 @@ static void test_an_invitation_leads_to_no_link_local_address(void **state)
     struct invite_line line = {.addresses = "hub:7001", .inviter = {0x58}};
     struct gossip_address address;
 
-    (void)state;
     memset(line.inviter + 1, 0x66, sizeof(line.inviter) - 1); /* The base point of Ed25519. */
     for (size_t i = 0; i < sizeof(urls) / sizeof(*urls); i++) {
         struct invite_line taken;
-        struct text text = {0};
+        struct text text = {};
         const char *fault;
 
         invite_set_url(&line, urls[i]);
@@ -77,7 +75,7 @@ static void test_an_invitation_leads_to_no_link_local_address(void **state)
 }
 
 /* The key and its answer are those of RFC 6455, 1.3. */
-static void test_upgrade(void **state)
+static void test_upgrade(void **)
 {
     char request[UPGRADE_TEXT_SIZE];
     char answer[UPGRADE_TEXT_SIZE];
@@ -85,7 +83,6 @@ static void test_upgrade(void **state)
     char reason[UPGRADE_TEXT_SIZE];
     struct url url;
 
-    (void)state;
     assert_null(url_read("wss://hub", &url));
     upgrade_request(&url, (const uint8_t *)"the sample nonce", request, accept);
     assert_string_equal(accept, "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=");
@@ -101,7 +98,7 @@ static void test_upgrade(void **state)
     assert_string_equal(reason, "the server answers with status 302");
 }
 
-static void test_frames(void **state)
+static void test_frames(void **)
 {
     static const struct {
         uint8_t bytes[6];
@@ -120,9 +117,8 @@ static void test_frames(void **state)
         {{0x82, 0x80, 1, 2, 3, 4}, 6, -1}, /* A server's mask. */
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
-        struct websocket_frame_reader reader = {0};
+        struct websocket_frame_reader reader = {};
         struct websocket_frame frame;
         uint8_t bytes[6];
 
@@ -132,13 +128,13 @@ static void test_frames(void **state)
     }
 }
 
-static void test_a_refused_password_is_tried_rarely(void **state)
+static void test_a_refused_password_is_tried_rarely(void **)
 {
-    enum { QUARTER_MS = 15 * 60000, QUARTERS = 100 };
-    struct logins logins = {0};
+    constexpr int QUARTER_MS = 15 * 60000;
+    constexpr int QUARTERS = 100;
+    struct logins logins = {};
     unsigned refusals = 0;
 
-    (void)state;
     for (uint64_t ms = 0; ms < (uint64_t)QUARTERS * QUARTER_MS; ms += 500) {
         if (logins_may_try(&logins, false, 1 + ms)) {
             logins_note_refusal(&logins, true, 1 + ms);
@@ -148,18 +144,17 @@ static void test_a_refused_password_is_tried_rarely(void **state)
     }
 }
 
-static void test_a_slow_call_holds_others_back_briefly(void **state)
+static void test_a_slow_call_holds_others_back_briefly(void **)
 {
     struct logins logins = {.trying = 1, .tried_ms = 1000};
 
-    (void)state;
     assert_true(logins_must_wait(&logins, 2000));
     assert_false(logins_must_wait(&logins, 3000));
     logins.trying = 3; /* All of them may still be refused. */
     assert_true(logins_must_wait(&logins, 3000));
 }
 
-static void test_who_has_an_account_at_the_proxy(void **state)
+static void test_who_has_an_account_at_the_proxy(void **)
 {
     static const char *const names[] = {"http_proxy", "https_proxy", "HTTPS_PROXY", "all_proxy",
                                         "ALL_PROXY"};
@@ -175,7 +170,6 @@ static void test_who_has_an_account_at_the_proxy(void **state)
         {"https_proxy", "http://:@proxy:3128", "wss://hub/", false},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         for (size_t name = 0; name < sizeof(names) / sizeof(*names); name++)
             assert_int_equal(unsetenv(names[name]), 0);
@@ -196,5 +190,5 @@ int main(void)
         cmocka_unit_test(test_who_has_an_account_at_the_proxy),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

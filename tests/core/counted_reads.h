@@ -59,7 +59,7 @@ static inline void put_many(struct gossip_node *node, const char *prefix, unsign
                             unsigned count, size_t size)
 {
     for (unsigned i = 1; i <= count; i++) {
-        struct publish_terms terms = {0};
+        struct publish_terms terms = {};
 
         snprintf(terms.key, sizeof(terms.key), "%s%u", prefix, i % keys);
         OK(try_publish(node, &terms, size));

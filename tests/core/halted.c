@@ -11,7 +11,8 @@
 #include "gossip/sync/exchange.h"
 #include "gossip/sync/progress/receipts.h"
 
-enum { MAIL_MAX = 1024, KEYS_MAX = 128 };
+constexpr int MAIL_MAX = 1024;
+constexpr int KEYS_MAX = 128;
 
 struct world *halted_world;
 struct gossip_node *n1, *n2, *n3, *n4;
@@ -41,19 +42,18 @@ bool is_case(int number, int count)
 static void end_world(void)
 {
     world_destroy(halted_world);
-    halted_world = NULL;
+    halted_world = nullptr;
     for (size_t i = 0; i < key_count; i++) {
         gossip_identity_destroy(identities[i]);
         gossip_cluster_destroy(clusters[i]);
-        identities[i] = NULL;
-        clusters[i] = NULL;
+        identities[i] = nullptr;
+        clusters[i] = nullptr;
     }
     key_count = mail_count = 0;
 }
 
-int halted_teardown(void **state)
+int halted_teardown(void **)
 {
-    (void)state;
     if (present_case >= 0)
         print_message("in case %d\n", present_case);
     present_case = -1;
@@ -86,8 +86,8 @@ static void run_world(const struct world_options *options, bool writes)
         world_ask_members(halted_world, i);
     world_run(halted_world, 4000);
     for (unsigned i = 0; i < HALTED_MAX; i++) {
-        *nodes[i] = i < options->nodes ? world_gossip(halted_world, i)->node : NULL;
-        if (*nodes[i] != NULL)
+        *nodes[i] = i < options->nodes ? world_gossip(halted_world, i)->node : nullptr;
+        if (*nodes[i] != nullptr)
             begin_batch(*nodes[i]);
     }
 }
@@ -177,7 +177,7 @@ static void collect(struct gossip_node *node)
             if (address_equal(&address, &datagram->address))
                 next->to = *nodes[j];
         }
-        if (kind == DATAGRAM_BOX && next->to != NULL && open_box(next, plain) > 0)
+        if (kind == DATAGRAM_BOX && next->to != nullptr && open_box(next, plain) > 0)
             next->kind = plain[0];
     }
     node->batch.datagram_count = node->batch.ask_count = node->batch.datagram_bytes = 0;
@@ -231,7 +231,7 @@ static void write_key(struct gossip_node *node, const char *key, bool deletes)
 {
     struct publish_terms terms = {.deletes = deletes};
 
-    if (key != NULL)
+    if (key != nullptr)
         memcpy(terms.key, key, strlen(key) + 1);
     OK(try_publish(node, &terms, deletes ? 0 : 1));
     commit(node);
@@ -250,7 +250,7 @@ void erase(struct gossip_node *node, const char *key)
 static bool is_mail(const struct mail *one, const struct gossip_node *from,
                     const struct gossip_node *to, unsigned kind)
 {
-    return one->from == from && (to == NULL || one->to == to) &&
+    return one->from == from && (to == nullptr || one->to == to) &&
            (kind == ANY_KIND || one->kind == kind);
 }
 
@@ -371,7 +371,7 @@ enum gossip_verdict give_eviction(struct gossip_node *node, struct signer signer
 {
     struct eviction eviction;
 
-    eviction_make(node->crypto, &signer, key, NULL, 0, &eviction);
+    eviction_make(node->crypto, &signer, key, nullptr, 0, &eviction);
     return give_record(node, eviction.bytes, eviction.size);
 }
 
@@ -429,7 +429,7 @@ void prune_all_but(struct gossip_node *node, uint64_t count)
     for (size_t i = 0; i < node->peers.count; i++)
         OK(gossip_vclock_copy(&node->peers.items[i]->holdings.clock, &node->have));
     do {
-        pruned = (struct gossip_pruned){0};
+        pruned = (struct gossip_pruned){};
         OK(prune_slice(node, &retention, 0, node->wall_ms, &pruned));
     } while (pruned.kept == GOSSIP_KEPT_FOR_NOW);
     assert_int_equal(pruned.kept, count == 0 ? GOSSIP_KEPT_NOTHING : GOSSIP_KEPT_RETAINED);

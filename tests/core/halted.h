@@ -18,14 +18,12 @@
 #include "gossip/state/outbox.h"
 #include "tests/support/story.h"
 
-enum {
-    HALTED_MAX = 4,
-    /* Kinds of mail beside those of enum message_kind. */
-    ANY_KIND = 0,
-    SENT_HELLO = 100 + DATAGRAM_HELLO,
-    SENT_WELCOME = 100 + DATAGRAM_WELCOME,
-    SENT_UPDATE = 100 + DATAGRAM_UPDATE,
-};
+constexpr int HALTED_MAX = 4;
+/* Kinds of mail beside those of enum message_kind. */
+constexpr int ANY_KIND = 0;
+constexpr int SENT_HELLO = 100 + DATAGRAM_HELLO;
+constexpr int SENT_WELCOME = 100 + DATAGRAM_WELCOME;
+constexpr int SENT_UPDATE = 100 + DATAGRAM_UPDATE;
 
 extern struct world *halted_world;
 extern struct gossip_node *n1, *n2, *n3, *n4; /* NULL: there is no such node. */

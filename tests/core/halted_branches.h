@@ -21,7 +21,7 @@ static inline void begin_doubt(void)
 
 static inline size_t count_values(struct gossip_node *node, const char *key)
 {
-    struct siblings siblings = {0};
+    struct siblings siblings = {};
     size_t count = 0;
 
     OK(key_index_prepare(node));
@@ -39,11 +39,11 @@ static inline struct run make_put(const struct author *author, struct chain *cha
     struct chain_owner owner = {n1->identity->cluster, author->stored.key, author->stored.epoch};
     struct run run = {
         .first = chain->seq + 1, .last = chain->seq + 1, .data = stream, .has_seal = true};
-    size_t size = frame_size(GOSSIP_EVENT_APPLICATION, NULL, 0);
+    size_t size = frame_size(GOSSIP_EVENT_APPLICATION, nullptr, 0);
     uint8_t *body = stream + 1;
     struct frame frame;
 
-    frame_write(body, hlc, GOSSIP_EVENT_APPLICATION, NULL, 0);
+    frame_write(body, hlc, GOSSIP_EVENT_APPLICATION, nullptr, 0);
     key_field_write(body + size, "a");
     size += key_field_size("a");
     payload_field_write(body + size, "x", 1);

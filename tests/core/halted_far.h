@@ -9,7 +9,8 @@
 #include "gossip/sync/send/light.h"
 #include "gossip/sync/send/uplink.h"
 
-enum { FAR_MS = 100, NARROW_RATE = 4000 };
+constexpr int FAR_MS = 100;
+constexpr int NARROW_RATE = 4000;
 
 /* Four nodes that have been quiet for a while, and take each other for far. */
 static inline void halt_far(void)

@@ -11,7 +11,9 @@
 #include "gossip/format/roster.h"
 #include "gossip/sync/send/serve.h"
 
-enum { HOUR_MS = STORY_HOUR_MS, DAY_MS = 24 * HOUR_MS, VOID_AUTHORS = 1000 };
+constexpr int HOUR_MS = STORY_HOUR_MS;
+constexpr int DAY_MS = 24 * HOUR_MS;
+constexpr int VOID_AUTHORS = 1000;
 
 static inline bool is_kept(struct kept kept, const char *key, const struct author *author,
                            uint64_t seq)
@@ -43,7 +45,7 @@ static inline void open_gap(struct gossip_node *writer)
 /* The honest page for a query, without the item that names the next one. */
 static inline struct writer open_page(const struct query *query)
 {
-    struct writer page = {0};
+    struct writer page = {};
     struct page_item item;
     struct reader items;
     size_t end = 0;

@@ -4,11 +4,9 @@
 
 #include "tests/core/halted.h"
 
-enum {
-    SMALL_RIGHT = GOSSIP_RIGHT_EVICT | RIGHT_ONLY_EXPIRING,
-    GUEST_MS = 100000,
-    GUEST = GUEST_MS / 1000 << EXPIRY_SHIFT
-};
+constexpr int SMALL_RIGHT = GOSSIP_RIGHT_EVICT | RIGHT_ONLY_EXPIRING;
+constexpr int GUEST_MS = 100000;
+constexpr int GUEST = GUEST_MS / 1000 << EXPIRY_SHIFT;
 
 static inline struct peer *member_of(const struct gossip_node *node,
                                      const struct gossip_identity *member)

@@ -9,7 +9,7 @@
 #include "gossip/sync/progress/reports.h"
 #include "gossip/sync/send/flow.h"
 
-enum { REQUEST = 7 };
+constexpr int REQUEST = 7;
 
 static const uint8_t zeros[GOSSIP_PLAIN_MAX];
 static const struct wire_bytes large = {zeros, GOSSIP_PLAIN_MAX - 1};
@@ -72,7 +72,7 @@ static inline void ask_about_n3(void)
 static inline enum gossip_verdict report(struct gossip_node *neighbour, const uint8_t *member,
                                          size_t size)
 {
-    uint8_t bytes[64] = {0};
+    uint8_t bytes[64] = {};
 
     memcpy(bytes, last_sent(n1, neighbour, MESSAGE_REPORT_ASK).data, 4);
     memcpy(bytes + 5, member, size);

@@ -113,5 +113,5 @@ int main(void)
         GUARD_TEST(no_absence_is_saved_of_a_member_that_is_alive),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -91,7 +91,7 @@ GUARD(naming_an_address_again_brings_it_no_more_hellos)
         OK(dialer_time(n1));
         pass(n1, n1->options.period_ms);
     }
-    assert_int_equal(count_sent(n1, NULL, SENT_HELLO), GOSSIP_HELLOS_TOLD);
+    assert_int_equal(count_sent(n1, nullptr, SENT_HELLO), GOSSIP_HELLOS_TOLD);
 }
 
 /* A hello back is the second try. With the oldest secret it would cost an update for each renewal.
@@ -292,7 +292,7 @@ GUARD(own_event_wakes_only_addresses_that_were_proven_or_configured)
         target->configured = why == CONFIGURED;
         target->kept = why != CONFIGURED && why != ONLY_HEARD_OF;
         target->is_self = why == IS_SELF;
-        n1->peers.items[0]->end = why == IS_OUT ? n1->records.items[0] : NULL;
+        n1->peers.items[0]->end = why == IS_OUT ? n1->records.items[0] : nullptr;
         n1->peers.items[0]->absence.before_ms = why == IS_ABSENT ? ABSENT_MS : 0;
         if (why == TOO_OFTEN) {
             add_member(n1, 2, 0);
@@ -305,7 +305,7 @@ GUARD(own_event_wakes_only_addresses_that_were_proven_or_configured)
             target->due_ms = n1->now_ms + STORY_HOUR_MS;
         }
         pass(n1, (1 + is_often) * n1->options.period_ms - (why == TOO_SOON));
-        OK(try_publish(n1, NULL, 1));
+        OK(try_publish(n1, nullptr, 1));
         assert_int_equal(target->due_ms == n1->now_ms, why < WOKEN);
     }
 }
@@ -323,8 +323,8 @@ GUARD(own_event_wakes_three_addresses_at_most)
         target->configured = true;
     }
     pass(n1, n1->options.period_ms);
-    put(n1, NULL);
-    assert_int_equal(count_sent(n1, NULL, SENT_HELLO), 3);
+    put(n1, nullptr);
+    assert_int_equal(count_sent(n1, nullptr, SENT_HELLO), 3);
 }
 
 GUARD(only_the_address_of_an_expired_guest_is_forgotten)
@@ -346,7 +346,7 @@ GUARD(only_the_address_of_an_expired_guest_is_forgotten)
         add_member(n1, 2, 0);
         n1->peers.items[1]->state = why == CUT_OFF ? GOSSIP_PEER_SILENT : GOSSIP_PEER_ALIVE;
         OK(dialer_time(n1));
-        assert_int_equal(count_sent(n1, NULL, SENT_HELLO), why != EXPIRED);
+        assert_int_equal(count_sent(n1, nullptr, SENT_HELLO), why != EXPIRED);
     }
 }
 
@@ -368,5 +368,5 @@ int main(void)
         GUARD_TEST(only_the_address_of_an_expired_guest_is_forgotten),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

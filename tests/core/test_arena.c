@@ -11,7 +11,7 @@
 #include "tests/support/allocation.h"
 #include "tests/support/property.h"
 
-enum { PIECES = 400 };
+constexpr int PIECES = 400;
 
 struct piece {
     uint8_t *data;
@@ -28,12 +28,11 @@ static void check_pieces(const struct piece *pieces, size_t count)
 }
 
 /* Pieces do not overlap, are aligned, and stay until the reset; those that failed cost nothing. */
-static void test_pieces(void **state)
+static void test_pieces(void **)
 {
     uint64_t seed = random_start();
-    struct arena arena = {0};
+    struct arena arena = {};
 
-    (void)state;
     for (int round = 0; round < 60; round++) {
         struct piece pieces[PIECES];
         size_t count = 0;
@@ -48,12 +47,12 @@ static void test_pieces(void **state)
             allocation_fail(may_fail ? 1 : 0);
             data = arena_alloc(&arena, size);
             allocation_fail(0);
-            if (data == NULL) {
+            if (data == nullptr) {
                 assert_true(may_fail);
                 failed++;
                 continue;
             }
-            assert_int_equal((uintptr_t)data % _Alignof(max_align_t), 0);
+            assert_int_equal((uintptr_t)data % alignof(max_align_t), 0);
             memset(data, (int)count, size);
             pieces[count] = (struct piece){data, size, (uint8_t)count};
             count++;
@@ -69,12 +68,11 @@ static void test_pieces(void **state)
 }
 
 /* One block stays for next time, also after one that was larger than usual. */
-static void test_reset_keeps_one_block(void **state)
+static void test_reset_keeps_one_block(void **)
 {
-    struct arena arena = {0};
+    struct arena arena = {};
     size_t before;
 
-    (void)state;
     for (int i = 0; i < 5000; i++)
         assert_non_null(arena_alloc(&arena, 100));
     assert_non_null(arena_alloc(&arena, 1000000));
@@ -95,16 +93,15 @@ static void test_reset_keeps_one_block(void **state)
     arena_clear(&arena);
 }
 
-static void test_copy(void **state)
+static void test_copy(void **)
 {
     static const uint8_t data[] = {1, 2, 3};
-    struct arena arena = {0};
+    struct arena arena = {};
     uint8_t *copy = arena_copy(&arena, data, sizeof(data));
 
-    (void)state;
     assert_memory_equal(copy, data, sizeof(data));
     assert_ptr_not_equal(copy, data);
-    assert_non_null(arena_copy(&arena, NULL, 0)); /* Nothing is not the lack of memory. */
+    assert_non_null(arena_copy(&arena, nullptr, 0)); /* Nothing is not the lack of memory. */
     assert_non_null(arena_copy(&arena, data, 0));
     arena_clear(&arena);
     allocation_fail(1);
@@ -120,5 +117,5 @@ int main(void)
         cmocka_unit_test(test_copy),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

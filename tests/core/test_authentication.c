@@ -20,7 +20,8 @@ GUARD(lost_secret_is_asked_for_less_and_less)
 
     halt(2);
     renewed = make_renewed(world_cluster(halted_world), 1);
-    assert_int_equal(renewals_take(n1, &renewed->renewal, NULL, &error), GOSSIP_DATAGRAM_ACCEPTED);
+    assert_int_equal(renewals_take(n1, &renewed->renewal, nullptr, &error),
+                     GOSSIP_DATAGRAM_ACCEPTED);
     for (unsigned seconds = 0; seconds < 1200; seconds += 2) {
         lose_mail();
         OK(authentication_review(n1, peer_of(n1, n2)->number));
@@ -46,9 +47,9 @@ static enum gossip_verdict say_hello(const struct gossip_identity *from,
     size_t size;
 
     nonce[0]++;
-    if (issuer != NULL)
+    if (issuer != nullptr)
         hello.issuer = (struct wire_bytes){issuer->bytes, issuer->size};
-    size = greeting_write(n1->crypto, from, DATAGRAM_HELLO, &hello, NULL, data);
+    size = greeting_write(n1->crypto, from, DATAGRAM_HELLO, &hello, nullptr, data);
     greeting_set_tag(n1->crypto, secret, data, size);
     lose_mail();
     return inject(n1, elsewhere, data, size);
@@ -94,11 +95,11 @@ GUARD(old_key_or_secret_lets_no_stranger_in)
         /* A certificate of the old key that is new here must not get in by a hello. */
         certificate = certify(cases[i].has_new_certificate ? cluster_signer(cluster) : by_cluster(),
                               caller->key, GOSSIP_RIGHT_EVICT);
-        assert_int_equal(say_hello(caller, &certificate, NULL,
+        assert_int_equal(say_hello(caller, &certificate, nullptr,
                                    cases[i].has_new_secret ? cluster->gate : caller->gate),
                          cases[i].is_accepted ? GOSSIP_DATAGRAM_ACCEPTED : GOSSIP_DATAGRAM_REFUSED);
-        assert_int_equal(count_sent(n1, NULL, SENT_WELCOME), cases[i].answer == SENT_WELCOME);
-        assert_int_equal(count_sent(n1, NULL, SENT_UPDATE), cases[i].answer == SENT_UPDATE);
+        assert_int_equal(count_sent(n1, nullptr, SENT_WELCOME), cases[i].answer == SENT_WELCOME);
+        assert_int_equal(count_sent(n1, nullptr, SENT_UPDATE), cases[i].answer == SENT_UPDATE);
         assert_int_equal(n1->records.count, records + (i == 0));
         assert_int_equal(n1->lasting.start.refused.count, is_turned_away);
         assert_int_equal(count_notices(n1, GOSSIP_NOTICE_STRANGER), is_turned_away);
@@ -120,10 +121,10 @@ GUARD(only_genuine_strangers_are_listed)
     forger = by_cluster();
     forger.secret = first->secret;
     certificate = certify(forger, first->key, 0);
-    say_hello(first, &certificate, NULL, first->gate);
+    say_hello(first, &certificate, nullptr, first->gate);
     issuer = make_identity(world_cluster(halted_world), 99, GOSSIP_RIGHT_ADMIT);
     certificate = certify(identity_signer(issuer), first->key, GUEST);
-    say_hello(first, &certificate, NULL, first->gate);
+    say_hello(first, &certificate, nullptr, first->gate);
     assert_int_equal(n1->lasting.start.refused.count, 0);
     say_hello(first, &certificate, &issuer->certificate, first->gate);
     assert_int_equal(n1->lasting.start.refused.count, 1);
@@ -133,7 +134,7 @@ GUARD(only_genuine_strangers_are_listed)
         pass(n1, 100);
         say_hello(first, &certificate, &issuer->certificate, first->gate);
         caller = outsider((uint8_t)i);
-        say_hello(caller, &caller->certificate, NULL, caller->gate);
+        say_hello(caller, &caller->certificate, nullptr, caller->gate);
     }
     assert_int_equal(count_notices(n1, GOSSIP_NOTICE_STRANGER), STRANGERS_MAX + 1);
     assert_int_equal(n1->lasting.start.refused.count, STRANGERS_MAX);
@@ -172,7 +173,7 @@ GUARD(secret_is_withheld_until_the_evictions_are_here)
     assert_int_equal(renewals_wanted(n1), 1);
     OK(authentication_update(n1, peer_of(n1, n3)->number, n1->keyring.items[0], &elsewhere,
                              cluster->gate));
-    assert_int_equal(count_sent(n1, NULL, SENT_UPDATE), 0);
+    assert_int_equal(count_sent(n1, nullptr, SENT_UPDATE), 0);
 
     /* None of these ends that. */
     records_first_begin(peer_of(n1, n3));
@@ -240,7 +241,7 @@ GUARD(identity_without_secrets_only_reads)
                                             .options.fanout = 1,
                                             .is_read_only = i & 1,
                                             .is_offline = i & 2};
-        struct gossip_node *node = NULL;
+        struct gossip_node *node = nullptr;
 
         halt(1);
         identity = *n1->identity;
@@ -318,7 +319,7 @@ GUARD(events_and_pages_wait_for_the_records_of_a_peer_met_anew)
     peer = peer_of(n1, n2);
     peer->state = GOSSIP_PEER_SILENT;
     add_member(n2, 1, 0);
-    put(n2, NULL);
+    put(n2, nullptr);
     assert_int_equal(carry(n2, n1, MESSAGE_PART), GOSSIP_DATAGRAM_NO_ROOM);
     assert_int_equal(tell(n2, n1, MESSAGE_PAGE, chunk, sizeof(chunk)), GOSSIP_DATAGRAM_NO_ROOM);
     exchange(n1, n2);
@@ -393,7 +394,7 @@ GUARD(update_leads_to_a_secret_that_may_be_told)
     n1->keyring.items[1]->is_withheld = false;
     OK(authentication_update(n1, peer_of(n1, n2)->number, n1->keyring.items[0], &elsewhere,
                              n1->records.hash));
-    assert_int_equal(count_sent(n1, NULL, SENT_UPDATE), 1);
+    assert_int_equal(count_sent(n1, nullptr, SENT_UPDATE), 1);
 }
 
 int main(void)
@@ -413,5 +414,5 @@ int main(void)
         GUARD_TEST(update_leads_to_a_secret_that_may_be_told),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -12,7 +12,7 @@
 #include "tests/support/allocation.h"
 #include "tests/support/property.h"
 
-enum { AUTHORS = 200 };
+constexpr int AUTHORS = 200;
 
 /* Ids that share their beginnings and ends with others. */
 static void random_id(uint64_t *seed, uint8_t ret_id[GOSSIP_ID_SIZE])
@@ -40,14 +40,13 @@ static size_t naive_place(uint8_t ids[][GOSSIP_ID_SIZE], size_t count, const uin
     return below;
 }
 
-static void test_find_and_add(void **state)
+static void test_find_and_add(void **)
 {
     static uint8_t ids[AUTHORS][GOSSIP_ID_SIZE];
     uint64_t seed = random_start();
 
-    (void)state;
     for (int round = 0; round < 20; round++) {
-        struct authors authors = {0};
+        struct authors authors = {};
         size_t failures = 0;
 
         while (authors.count < AUTHORS) {
@@ -92,7 +91,7 @@ static void test_find_and_add(void **state)
 }
 
 /* A new author begins where its record says that it is stored. */
-static void test_as_stored(void **state)
+static void test_as_stored(void **)
 {
     struct gossip_author_record record = {.id = {1},
                                           .key = {2},
@@ -103,11 +102,10 @@ static void test_as_stored(void **state)
                                           .mentions = 0,
                                           .mentions_hash = {6},
                                           .unsealed_size = 700};
-    struct authors authors = {0};
+    struct authors authors = {};
     struct author *author;
     struct chain chain;
 
-    (void)state;
     assert_int_equal(authors_add(&authors, &record), GOSSIP_OK);
     author = authors.items[0];
     assert_memory_equal(author->stored.key, record.key, GOSSIP_KEY_SIZE);
@@ -128,7 +126,7 @@ static void test_as_stored(void **state)
     authors_clear(&authors);
 }
 
-static void test_have(void **state)
+static void test_have(void **)
 {
     static const struct {
         uint64_t have;
@@ -146,7 +144,6 @@ static void test_have(void **state)
         {0, 1, 0},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct author author = {.stored = {.have = cases[i].have, .cut = cases[i].cut}};
 
@@ -156,11 +153,11 @@ static void test_have(void **state)
 
 static void check_mentions(const struct author *author, const uint32_t *named, size_t count)
 {
-    uint64_t numbers[AUTHORS] = {0};
+    uint64_t numbers[AUTHORS] = {};
 
     assert_true(author->stored.mentions == count);
     for (size_t i = 0; i < count; i++) {
-        assert_int_equal(mentions_get(NULL, author, i), named[i]);
+        assert_int_equal(mentions_get(nullptr, author, i), named[i]);
         numbers[named[i]] = i + 1;
     }
     for (uint32_t other = 0; other < AUTHORS; other++)
@@ -170,17 +167,16 @@ static void check_mentions(const struct author *author, const uint32_t *named, s
 }
 
 /* Authors are named in any order while more of them become known. */
-static void test_mentions(void **state)
+static void test_mentions(void **)
 {
     uint64_t seed = random_start();
     size_t failures = 0;
 
-    (void)state;
     for (int round = 0; round < 20; round++) {
-        struct authors authors = {0};
+        struct authors authors = {};
         struct gossip_author_record record = {.number = 0};
         struct author *author;
-        uint32_t named[AUTHORS] = {0};
+        uint32_t named[AUTHORS] = {};
         size_t known = 1; /* Authors that there are; only one of them is real. */
         size_t count = 0;
 
@@ -215,11 +211,10 @@ static void test_mentions(void **state)
     assert_true(failures > 20);
 }
 
-static void test_dirty_range(void **state)
+static void test_dirty_range(void **)
 {
-    struct authors authors = {0};
+    struct authors authors = {};
 
-    (void)state;
     for (uint32_t i = 0; i < 6; i++) {
         struct gossip_author_record record = {.number = i, .id = {(uint8_t)i}};
 
@@ -243,5 +238,5 @@ int main(void)
         cmocka_unit_test(test_mentions),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

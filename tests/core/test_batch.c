@@ -11,7 +11,8 @@
 #include "tests/support/allocation.h"
 #include "tests/support/property.h"
 
-enum { AUTHORS = 5, STEPS = 300 };
+constexpr int AUTHORS = 5;
+constexpr int STEPS = 300;
 
 static void make_authors(struct authors *authors)
 {
@@ -38,7 +39,7 @@ struct model {
 static void check(const struct batch *batch, const struct authors *authors,
                   const struct model *model)
 {
-    size_t next[AUTHORS] = {0};
+    size_t next[AUTHORS] = {};
 
     assert_int_equal(batch->record_count, model->records);
     assert_int_equal(batch->event_count, model->events_count);
@@ -136,16 +137,15 @@ static bool put(struct batch *batch, struct authors *authors, struct model *mode
 
 /* What was put in comes out in order, a failed allocation adds nothing, and a new batch is empty.
  */
-static void test_in_order(void **state)
+static void test_in_order(void **)
 {
     uint64_t seed = random_start();
     struct authors authors;
     size_t failures = 0;
 
-    (void)state;
     make_authors(&authors);
     for (int round = 0; round < 40; round++) {
-        struct batch batch = {0};
+        struct batch batch = {};
 
         for (int times = 0; times < 3; times++) {
             static struct model model;
@@ -180,13 +180,12 @@ static void test_in_order(void **state)
 
 /* A batch that is started anew says that its events are saved; of authors that had none, it does
  * not. */
-static void test_saved(void **state)
+static void test_saved(void **)
 {
     struct authors authors;
-    struct batch batch = {0};
+    struct batch batch = {};
     struct gossip_event_record event = {.author = 1, .seq = 1};
 
-    (void)state;
     make_authors(&authors);
     assert_int_equal(batch_save_event(&batch, authors.items[1], &event), GOSSIP_OK);
     authors.items[1]->stored.have = 1;
@@ -205,5 +204,5 @@ int main(void)
         cmocka_unit_test(test_saved),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

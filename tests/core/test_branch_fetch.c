@@ -45,9 +45,9 @@ GUARD(question_for_a_branch_goes_only_forward)
         n2->options.rate_max = GOSSIP_RATE_LEAST;
         n2->flows.burst_us = why == NO_RATE ? (n2->now_ms + STORY_MINUTE_MS) * 1000 : 0;
         OK(route_send(n1, peer_of(n1, n2)->number, MESSAGE_BRANCH_ASK, &route,
-                      (struct wire_bytes){0}));
+                      (struct wire_bytes){}));
         carry(n1, n2, MESSAGE_BRANCH_ASK);
-        assert_int_equal(count_sent(n2, NULL, MESSAGE_BRANCH_ASK), why == PASSED_ON);
+        assert_int_equal(count_sent(n2, nullptr, MESSAGE_BRANCH_ASK), why == PASSED_ON);
         if (why != PASSED_ON)
             continue;
         assert_int_equal(last_sent(n2, n3, MESSAGE_BRANCH_ASK).data[0], ROUTE_HOPS - 1);
@@ -184,7 +184,7 @@ GUARD(branch_that_may_have_grown_is_fetched_again)
         assert_int_equal(n1->reissue.fetching, 0);
         assert_false(reissue_wants(n1, n1->self, 0, 3));
         if (why == LEARNS_OF_CUT_LATER)
-            reissue_knows_all(n1, 0, &(struct digest_path){0});
+            reissue_knows_all(n1, 0, &(struct digest_path){});
         if (why == SHOWS_MORE || why == SHOWS_THE_SAME)
             reissue_shown(n1, 0, n1->self, 2 + (why == SHOWS_MORE));
         if (why == FLOOR_IS_GIVEN_UP)
@@ -243,5 +243,5 @@ int main(void)
         GUARD_TEST(far_members_that_never_answer_hold_nothing_up),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

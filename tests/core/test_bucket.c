@@ -6,12 +6,13 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-enum { NOW = 1000000, MINUTE = 60000 };
+constexpr int NOW = 1000000;
+constexpr int MINUTE = 60000;
 
 /* 60 a minute: one a second, and 600 at once. */
 static const struct rate rate = {60, MINUTE, 600};
 
-static void test_room(void **state)
+static void test_room(void **)
 {
     static const struct {
         const char *what;
@@ -41,9 +42,8 @@ static void test_room(void **state)
         {"unused time does not add up for ever", {{0, 0, 1}, {86400000, 0, 600}}, 86400000, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        struct bucket bucket = {0};
+        struct bucket bucket = {};
 
         for (size_t j = 0; j < 3 && cases[i].taken[j].amount > 0; j++)
             bucket_take(&bucket, &rate, NOW + cases[i].taken[j].at_ms, cases[i].taken[j].age_ms,
@@ -54,11 +54,10 @@ static void test_room(void **state)
 }
 
 /* Whoever takes whenever there is room gets what comes in, whatever the size of a piece. */
-static void test_rate(void **state)
+static void test_rate(void **)
 {
-    (void)state;
     for (uint64_t piece = 1; piece <= 64; piece *= 4) {
-        struct bucket bucket = {0};
+        struct bucket bucket = {};
         uint64_t taken = 0;
 
         for (uint64_t ms = 0; ms < 60 * MINUTE; ms += 10) {
@@ -72,7 +71,7 @@ static void test_rate(void **state)
 }
 
 /* One by one, where four are had at once and two a second. */
-static void test_one_by_one(void **state)
+static void test_one_by_one(void **)
 {
     static const struct {
         uint64_t now_ms;
@@ -81,9 +80,8 @@ static void test_one_by_one(void **state)
                  {NOW + 999, 0},  {NOW + 1000, 1},   {NOW + 2000, 2}, {NOW + 2250, 0},
                  {NOW + 2500, 1}, {NOW + 3600000, 4}};
     const struct rate two = {2, 1000, 4};
-    struct bucket bucket = {0};
+    struct bucket bucket = {};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         unsigned taken = 0;
 
@@ -94,17 +92,16 @@ static void test_one_by_one(void **state)
 }
 
 /* Without a bound, and with the least there is. */
-static void test_extremes(void **state)
+static void test_extremes(void **)
 {
     const struct rate endless = {UINT64_MAX, MINUTE, UINT64_MAX};
     const struct rate slow = {1, 86400000, 10};
-    struct bucket bucket = {0};
+    struct bucket bucket = {};
 
-    (void)state;
     for (unsigned i = 0; i < 1000; i++)
         bucket_take(&bucket, &endless, NOW, 0, UINT64_C(1) << 40);
     assert_true(bucket_has_room(&bucket, &endless, NOW));
-    bucket = (struct bucket){0};
+    bucket = (struct bucket){};
     for (unsigned i = 0; i < 10; i++) {
         assert_true(bucket_has_room(&bucket, &slow, NOW));
         bucket_take(&bucket, &slow, NOW, 0, 1);
@@ -122,5 +119,5 @@ int main(void)
         cmocka_unit_test(test_extremes),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

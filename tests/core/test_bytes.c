@@ -7,7 +7,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-static void test_varints(void **state)
+static void test_varints(void **)
 {
     static const struct {
         const char *bytes;
@@ -27,7 +27,6 @@ static void test_varints(void **state)
         {"\xff\xff\xff\xff\xff\xff\xff\xff\xff\x81\x00", 11, false, 0},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct reader reader = {(const uint8_t *)cases[i].bytes, cases[i].size, 0, false};
         uint64_t value = read_varint(&reader);
@@ -46,14 +45,13 @@ static void test_varints(void **state)
     }
 }
 
-static void test_failure_stays(void **state)
+static void test_failure_stays(void **)
 {
     static const uint8_t data[] = {1, 2, 3};
     struct reader reader = {data, sizeof(data), 0, false};
     uint8_t buffer[3];
     struct writer writer = {buffer, sizeof(buffer), 0, false};
 
-    (void)state;
     assert_int_equal(read_fixed(&reader, 2), 0x0102);
     assert_null(read_bytes(&reader, 2));
     assert_null(read_bytes(&reader, 1));
@@ -73,5 +71,5 @@ int main(void)
         cmocka_unit_test(test_failure_stays),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -17,7 +17,7 @@ GUARD(node_has_caught_up_only_with_all_that_was_listed_after_the_mark)
     peer = peer_of(n1, n2);
     OK(exchange_begin(n1, peer->number));
     carry(n1, n2, MESSAGE_DIGEST);
-    put(n2, NULL);
+    put(n2, nullptr);
     mark = catch_up_mark(n1);
     carry(n2, n1, MESSAGE_DIGEST);
     assert_false(catch_up_pursue(n1, peer, mark));
@@ -77,7 +77,7 @@ GUARD(goal_is_reached_over_several_lists)
     n2->lasting.without = WITHOUT_PUSH;
     for (size_t i = 0; i < 70; i++) {
         n2->amnesia.evidence = GOSSIP_EVIDENCE_SIDE;
-        put(n2, NULL);
+        put(n2, nullptr);
     }
     lose_mail();
     mark = catch_up_mark(n1);
@@ -103,7 +103,7 @@ GUARD(broken_list_reaches_no_goal)
     halt(2);
     mark = catch_up_mark(n1);
     assert_int_equal(answer_with((struct wire_list){.present = true, .entries = {zeros, 3}},
-                                 (struct wire_list){0}),
+                                 (struct wire_list){}),
                      GOSSIP_DATAGRAM_MALFORMED);
     assert_false(catch_up_pursue(n1, peer_of(n1, n2), mark));
 }
@@ -117,5 +117,5 @@ int main(void)
         GUARD_TEST(broken_list_reaches_no_goal),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -11,7 +11,7 @@ static bool is_allowed(const struct gossip_node *other)
 static struct peer *claim(void)
 {
     halt_far();
-    put(n2, NULL);
+    put(n2, nullptr);
     lose_mail();
     exchange(n1, n2);
     assert_true(peer_of(n1, n2)->pull.open);
@@ -131,5 +131,5 @@ int main(void)
         GUARD_TEST(challenger_that_turns_us_away_keeps_no_other_waiting),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

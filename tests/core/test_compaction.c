@@ -8,7 +8,10 @@
 #include "gossip/floors/prune.h"
 #include "tests/core/counted_reads.h"
 
-enum { KEYS = 12, ROUNDS = 8, PUTS = KEYS * ROUNDS, BEFORE = 2 };
+constexpr int KEYS = 12;
+constexpr int ROUNDS = 8;
+constexpr int PUTS = KEYS * ROUNDS;
+constexpr int BEFORE = 2;
 
 static struct gossip_retention rules;
 
@@ -42,9 +45,9 @@ static void begin(void)
 
 static struct gossip_pruned slice(void)
 {
-    struct gossip_pruned pruned = {0};
+    struct gossip_pruned pruned = {};
 
-    if (n1->floor.marks.has_leftovers && n1->floor.compaction == NULL)
+    if (n1->floor.marks.has_leftovers && n1->floor.compaction == nullptr)
         OK(floor_sweep(n1)); /* As gossip_run() does. */
     OK(prune_slice(n1, &rules, PRUNE_COMPACTING, n1->wall_ms, &pruned));
     return pruned;
@@ -55,26 +58,25 @@ static uint64_t floor_now(void)
     return author_of(n1, n1)->stored.floor;
 }
 
-static void report(void *context, const char *line)
+static void report(void *, const char *line)
 {
-    (void)context;
     fail_msg("%s", line);
 }
 
 /* Exactly the last put of each key below the floor is kept, although later ones replace it. */
 static void assert_values_of_floor(void)
 {
-    struct kept_event kept = {0};
+    struct kept_event kept = {};
     uint64_t count = 0;
 
-    for (; kept_next(kept_of(n1), NULL, &kept) == 1; count++) {
+    for (; kept_next(kept_of(n1), nullptr, &kept) == 1; count++) {
         assert_true(kept.excerpt.seq <= floor_now());
         assert_true(kept.excerpt.seq == BEFORE || kept.excerpt.seq + KEYS > floor_now());
     }
     kept_event_clear(&kept);
     assert_int_equal(count, floor_now() > BEFORE + KEYS ? KEYS + 1 : floor_now() - 1);
     assert_false(n1->floor.marks.is_thinned);
-    OK(gossip_verify(world_gossip(halted_world, 0), report, NULL, NULL));
+    OK(gossip_verify(world_gossip(halted_world, 0), report, nullptr, nullptr));
 }
 
 GUARD(replaced_puts_are_never_kept)
@@ -116,7 +118,7 @@ GUARD(compaction_finishs_only_if_nothing_has_changed)
 
     for (int why = 0; is_case(why, CASES); why++) {
         begin();
-        while (n1->floor.compaction == NULL || n1->floor.compaction->stage != COMPACTION_READY)
+        while (n1->floor.compaction == nullptr || n1->floor.compaction->stage != COMPACTION_READY)
             assert_int_equal(slice().kept, GOSSIP_KEPT_FOR_NOW);
         assert_true(compaction_is_running(n1));
         rules.keep_from = why == READER ? 3 * KEYS : 0;
@@ -161,7 +163,7 @@ GUARD(compaction_keeps_what_a_corrected_clock_has_made_young)
         rules = (struct gossip_retention){.keep_events = KEYS, .values_max = 4};
         rules.keep_ms = why == ANY_AGE ? 0 : 15 * STORY_SECOND_MS;
         n1->wall_ms += 30 * STORY_SECOND_MS;
-        while (n1->floor.compaction == NULL || n1->floor.compaction->stage != COMPACTION_READY)
+        while (n1->floor.compaction == nullptr || n1->floor.compaction->stage != COMPACTION_READY)
             assert_int_equal(slice().kept, GOSSIP_KEPT_FOR_NOW);
         n1->wall_ms -= why == ANY_AGE ? STORY_MINUTE_MS : 5 * STORY_SECOND_MS + (why == YOUNG);
         n1->wall_ms += why == FUTURE_HAS_COME ? STORY_HOUR_MS - 25 * STORY_SECOND_MS : 0;
@@ -179,7 +181,7 @@ GUARD(compaction_with_other_links_than_planned_leaves_its_work_to_slices)
     struct gossip_pruned pruned;
 
     begin();
-    while (n1->floor.compaction == NULL || n1->floor.compaction->stage != COMPACTION_LINKING)
+    while (n1->floor.compaction == nullptr || n1->floor.compaction->stage != COMPACTION_LINKING)
         assert_int_equal(slice().kept, GOSSIP_KEPT_FOR_NOW);
     n1->floor.compaction->unlinked_sum++;
     do {
@@ -203,8 +205,8 @@ static size_t count_links(struct kept kept)
 /* Publishes the keys under one seal, so that they share links. */
 static void put_together(const char *const *keys)
 {
-    for (; *keys != NULL; keys++) {
-        struct publish_terms terms = {0};
+    for (; *keys != nullptr; keys++) {
+        struct publish_terms terms = {};
 
         snprintf(terms.key, sizeof(terms.key), "%s", *keys);
         OK(try_publish(n1, &terms, 1));
@@ -219,16 +221,16 @@ GUARD(old_links_are_written_after_their_values_and_only_if_used)
         struct old_links *links;
 
         halt(2);
-        put_together((const char *[]){"a", "b", "c", "d", NULL});
-        put_together((const char *[]){"e", "f", NULL});
-        put_together((const char *[]){"k0", "k1", NULL});
+        put_together((const char *[]){"a", "b", "c", "d", nullptr});
+        put_together((const char *[]){"e", "f", nullptr});
+        put_together((const char *[]){"k0", "k1", nullptr});
         prune_all_but(n1, 0);
         assert_int_equal(count_links(kept_of(n1)), 3);
         for (unsigned i = 0; i < PUTS; i++)
-            put_together((const char *[]){key_of(i), NULL});
+            put_together((const char *[]){key_of(i), nullptr});
         confirm_all();
         rules = (struct gossip_retention){.values_max = 1};
-        while (n1->floor.compaction == NULL || n1->floor.compaction->old_links.count == 0)
+        while (n1->floor.compaction == nullptr || n1->floor.compaction->old_links.count == 0)
             assert_int_equal(slice().kept, GOSSIP_KEPT_FOR_NOW);
         links = &n1->floor.compaction->old_links;
         links->count += has_room ? 0 : links->capacity; /* Further seals get no entry. */
@@ -239,14 +241,14 @@ GUARD(old_links_are_written_after_their_values_and_only_if_used)
         while (slice().events == 0)
             assert_non_null(n1->floor.compaction);
         assert_int_equal(count_links(kept_of(n1)), 2);
-        OK(gossip_verify(world_gossip(halted_world, 0), report, NULL, NULL));
+        OK(gossip_verify(world_gossip(halted_world, 0), report, nullptr, nullptr));
     }
 }
 
 GUARD(limited_member_gets_no_budget_back)
 {
     for (int is_limited = 0; is_case(is_limited, 2); is_limited++) {
-        struct refund refund = {0};
+        struct refund refund = {};
         struct peer *peer;
 
         halt(2);
@@ -322,5 +324,5 @@ int main(void)
         GUARD_TEST(log_shows_events_behind_a_cut_that_pruning_has_passed),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

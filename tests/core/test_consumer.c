@@ -26,7 +26,7 @@ struct place {
 static int open_at(const struct place *place, uint64_t after, struct gossip_store **ret_store,
                    struct gossip **ret_gossip)
 {
-    assert_int_equal(gossip_sqlite_open(place->path, GOSSIP_SQLITE_OPEN, NULL, 0, ret_store),
+    assert_int_equal(gossip_sqlite_open(place->path, GOSSIP_SQLITE_OPEN, nullptr, 0, ret_store),
                      GOSSIP_OK);
     return gossip_create(&(struct gossip_options){.size = sizeof(struct gossip_options),
                                                   .store = *ret_store,
@@ -54,7 +54,7 @@ static int64_t live(const struct place *place, uint64_t after, const char *texts
     for (; *texts != '\0'; texts++)
         assert_int_equal(gossip_publish(gossip, texts, 1, &ticket), GOSSIP_OK);
     assert_int_equal(gossip_run(gossip), GOSSIP_OK);
-    while (ret_dealt != NULL && gossip_event_pop(gossip, &event) == 1) {
+    while (ret_dealt != nullptr && gossip_event_pop(gossip, &event) == 1) {
         assert_int_equal(event.kind, GOSSIP_EVENT_APPLICATION); /* Nobody has published another. */
         after = event.delivery;
         strncat(ret_dealt, (const char *)event.data, event.size);
@@ -69,7 +69,7 @@ static void back_up(const struct place *place)
     struct gossip_store *store;
     int result;
 
-    assert_int_equal(gossip_sqlite_open(place->path, GOSSIP_SQLITE_OPEN, NULL, 0, &store),
+    assert_int_equal(gossip_sqlite_open(place->path, GOSSIP_SQLITE_OPEN, nullptr, 0, &store),
                      GOSSIP_OK);
     result = store->ops->backup_begin(store, place->copy);
     while (result == 0)
@@ -101,7 +101,7 @@ static int begin(void **state)
     assert_int_equal(
         gossip_identity_create(place->cluster, "n1", 0, gossip_system_time(), &place->identity),
         GOSSIP_OK);
-    assert_int_equal(gossip_sqlite_open(place->path, GOSSIP_SQLITE_CREATE, NULL, 0, &store),
+    assert_int_equal(gossip_sqlite_open(place->path, GOSSIP_SQLITE_CREATE, nullptr, 0, &store),
                      GOSSIP_OK);
     store->ops->close(store);
     *state = place;
@@ -113,7 +113,7 @@ static int end(void **state)
     struct place *place = *state;
     char lock[128];
 
-    gossip_store_remove(place->path, NULL, 0);
+    gossip_store_remove(place->path, nullptr, 0);
     snprintf(lock, sizeof(lock), "%s.lock", place->path);
     unlink(lock);
     rmdir(place->directory);
@@ -133,8 +133,8 @@ static void test_ordinary_restarts(void **state)
         after = live(place, (uint64_t)after, "ab", dealt);
     assert_string_equal(dealt, "ababab");
     assert_int_equal(after, 6);
-    assert_int_equal(live(place, 7, "", NULL), GOSSIP_ERR_SET_BACK);
-    assert_int_equal(live(place, UINT64_MAX, "", NULL), GOSSIP_ERR_SET_BACK);
+    assert_int_equal(live(place, 7, "", nullptr), GOSSIP_ERR_SET_BACK);
+    assert_int_equal(live(place, UINT64_MAX, "", nullptr), GOSSIP_ERR_SET_BACK);
 }
 
 /* The number that was kept is past the end of the restored store. */
@@ -167,8 +167,8 @@ static void test_grown_past_it(void **state)
     back_up(place);
     assert_int_equal(live(place, (uint64_t)after, "ef", dealt), 6);
     restore(place);
-    live(place, 0, "ghijklmn", NULL);
-    live(place, 0, "op", NULL);
+    live(place, 0, "ghijklmn", nullptr);
+    live(place, 0, "op", nullptr);
     assert_int_equal(live(place, 6, "", dealt), GOSSIP_ERR_SET_BACK);
     assert_int_equal(live(place, 5, "", dealt), GOSSIP_ERR_SET_BACK);
     dealt[0] = '\0';
@@ -178,12 +178,8 @@ static void test_grown_past_it(void **state)
     assert_string_equal(dealt, "ghijklmnopq");
 }
 
-static int fail_to_save(struct gossip_store *store, const struct gossip_record *records,
-                        size_t count)
+static int fail_to_save(struct gossip_store *, const struct gossip_record *, size_t)
 {
-    (void)store;
-    (void)records;
-    (void)count;
     return GOSSIP_ERR_IO;
 }
 
@@ -197,10 +193,10 @@ static void test_failed_commit_ends_the_node(void **state)
     struct gossip_event event;
     struct gossip *gossip;
 
-    live(place, 0, "a", NULL);
+    live(place, 0, "a", nullptr);
     back_up(place);
     restore(place);
-    live(place, 0, "b", NULL);
+    live(place, 0, "b", nullptr);
     assert_int_equal(open_at(place, 1, &store, &gossip), GOSSIP_OK);
     real = store->ops;
     failing = *real;
@@ -222,5 +218,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_failed_commit_ends_the_node, begin, end),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -13,13 +13,14 @@
 #include "tests/support/allocation.h"
 #include "tests/support/property.h"
 
-enum { AUTHORS = 70, EVENTS = 150 }; /* More authors than there are slots; past two checkpoints. */
+constexpr int AUTHORS = 70;
+constexpr int EVENTS = 150; /* More authors than there are slots; past two checkpoints. */
 
 /* ---- Full contexts as bytes. ---- */
 
 static struct gossip_vclock random_clock(uint64_t *seed, size_t authors)
 {
-    struct gossip_vclock clock = {0};
+    struct gossip_vclock clock = {};
     size_t count = (size_t)random_below(seed, authors + 1);
 
     for (size_t i = 0; i < count; i++) {
@@ -37,11 +38,10 @@ static void check_equal(const struct gossip_vclock *a, const struct gossip_vcloc
     assert_int_equal(gossip_vclock_compare(a, b), GOSSIP_EQUAL);
 }
 
-static void test_encoding_round_trip(void **state)
+static void test_encoding_round_trip(void **)
 {
     uint64_t seed = random_start();
 
-    (void)state;
     for (int round = 0; round < 500; round++) {
         size_t authors = 1 + (size_t)random_below(&seed, random_below(&seed, 2) == 0 ? 20 : 1000);
         struct gossip_vclock clock = random_clock(&seed, authors);
@@ -74,15 +74,15 @@ static void test_encoding_round_trip(void **state)
     }
 }
 
-static void test_encoding_damaged(void **state)
+static void test_encoding_damaged(void **)
 {
     static const struct {
         uint8_t bytes[24];
         size_t size;
         bool is_good;
     } cases[] = {
-        {{0}, 0, false},
-        {{0}, 1, true},
+        {{}, 0, false},
+        {{}, 1, true},
         {{1, 0, 1}, 3, true},
         {{1, 9, 1}, 3, true},
         {{1, 10, 1}, 3, false}, /* There are ten authors. */
@@ -101,9 +101,8 @@ static void test_encoding_damaged(void **state)
         {{0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1}, 10, false},
         {{0, 0}, 2, false}, /* Something after the end. */
     };
-    struct gossip_vclock clock = {0};
+    struct gossip_vclock clock = {};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         int error = context_decode(cases[i].bytes, cases[i].size, 10, &clock);
 
@@ -115,17 +114,16 @@ static void test_encoding_damaged(void **state)
 
 /* A context has one form: what is taken is what we would write. And memory that runs out is said.
  */
-static void test_encoding_is_canonical(void **state)
+static void test_encoding_is_canonical(void **)
 {
-    enum { KNOWN = 12 };
+    constexpr int KNOWN = 12;
     uint64_t seed = random_start();
     size_t taken = 0;
     size_t failures = 0;
 
-    (void)state;
     for (int round = 0; round < 20000; round++) {
         struct gossip_vclock clock = random_clock(&seed, KNOWN);
-        struct gossip_vclock read = {0};
+        struct gossip_vclock read = {};
         size_t size = context_encoded_size(&clock);
         uint8_t bytes[256];
         uint8_t again[256];
@@ -209,7 +207,7 @@ static void write_event(struct world *world, uint32_t number, uint64_t *seed)
     struct gossip_event_record event = {
         .delivery = ++world->delivery, .author = number, .seq = author->stored.have + 1};
     uint64_t *expected = world->full[number][event.seq];
-    struct frame_entry entries[8] = {{0}};
+    struct frame_entry entries[8] = {{}};
     uint32_t others[8];
     const struct gossip_vclock *context;
     struct frame frame;
@@ -258,7 +256,7 @@ static void write_event(struct world *world, uint32_t number, uint64_t *seed)
         event.context_size = context_encoded_size(context);
     }
     for (size_t i = 0; i < count; i++) {
-        if (entries[i].id != NULL)
+        if (entries[i].id != nullptr)
             assert_int_equal(mentions_add(author, others[i], AUTHORS), GOSSIP_OK);
     }
     assert_int_equal(batch_save_event(&world->batch, author, &event), GOSSIP_OK);
@@ -273,20 +271,19 @@ static void commit(struct world *world)
     batch_start(&world->batch, &world->authors);
 }
 
-static void test_contexts_as_tables(void **state)
+static void test_contexts_as_tables(void **)
 {
     static struct world world;
     uint64_t seed = random_start();
     size_t failures = 0;
     size_t asked = 0;
 
-    (void)state;
     world_make(&world);
     for (int step = 0; step < 12000; step++) {
         /* Few authors write most, so that checkpoints are passed. */
         uint32_t number = (uint32_t)random_below(&seed, random_below(&seed, 4) != 0 ? 5 : AUTHORS);
         struct author *author = world.authors.items[number];
-        const struct gossip_vclock *context = NULL;
+        const struct gossip_vclock *context = nullptr;
 
         if (author->stored.have < EVENTS && random_below(&seed, 8) == 0)
             write_event(&world, number, &seed);
@@ -345,12 +342,11 @@ static int visit(void *context, const struct gossip_record *record)
     return record->as.event.seq == walk->stop_at ? 42 : GOSSIP_OK;
 }
 
-static void test_events_read(void **state)
+static void test_events_read(void **)
 {
     static struct world world;
     uint64_t seed = random_start();
 
-    (void)state;
     world_make(&world);
     for (int times = 0; times < 3; times++) {
         for (int i = 0; i < 20; i++) {
@@ -385,15 +381,14 @@ static void test_events_read(void **state)
 }
 
 /* What is stored contradicts itself: it is said, and nothing is made up. */
-static void test_damaged_store(void **state)
+static void test_damaged_store(void **)
 {
-    enum { FAULTS = 6 };
+    constexpr int FAULTS = 6;
     static const uint8_t nobody[GOSSIP_ID_SIZE] = {200, 200};
     static const uint8_t beyond[] = {1, AUTHORS, 1}; /* A context of an author nobody knows. */
     const struct frame_entry stranger = {.id = nobody, .seq = 1};
     const struct frame_entry ungiven = {.mention = 1, .seq = 1};
 
-    (void)state;
     for (int fault = 0; fault < FAULTS; fault++) {
         struct world world;
         const struct gossip_vclock *context;
@@ -403,9 +398,9 @@ static void test_damaged_store(void **state)
         for (uint64_t seq = 1; seq <= asked; seq++) {
             struct gossip_event_record event = {.delivery = seq, .author = 0, .seq = seq};
             uint8_t body[64];
-            size_t size = frame_size(1, NULL, 0);
+            size_t size = frame_size(1, nullptr, 0);
 
-            frame_write(body, 1, 1, NULL, 0);
+            frame_write(body, 1, 1, nullptr, 0);
             if (seq == 2 && fault == 1) { /* A frame that names a stranger, */
                 size = frame_size(1, &stranger, 1);
                 frame_write(body, 1, 1, &stranger, 1);
@@ -448,5 +443,5 @@ int main(void)
         cmocka_unit_test(test_events_read),           cmocka_unit_test(test_damaged_store),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

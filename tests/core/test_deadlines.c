@@ -10,7 +10,9 @@
 #include "tests/support/allocation.h"
 #include "tests/support/property.h"
 
-enum { NUMBERS = 100, TIMES = 50, ROUNDS = 20000 };
+constexpr int NUMBERS = 100;
+constexpr int TIMES = 50;
+constexpr int ROUNDS = 20000;
 
 static size_t naive_next(const uint64_t *due, size_t count, size_t number, uint64_t now_ms)
 {
@@ -21,14 +23,13 @@ static size_t naive_next(const uint64_t *due, size_t count, size_t number, uint6
 
 /* Whatever is set in whatever order, and while there is more and more room, the first and the next
  * are those that a look at all finds. */
-static void test_as_a_scan(void **state)
+static void test_as_a_scan(void **)
 {
     uint64_t seed = random_start();
-    struct deadlines deadlines = {0};
+    struct deadlines deadlines = {};
     uint64_t due[NUMBERS];
     size_t count = 0;
 
-    (void)state;
     for (unsigned round = 0; round < random_rounds(ROUNDS); round++) {
         uint64_t first = UINT64_MAX;
         size_t number;
@@ -57,11 +58,10 @@ static void test_as_a_scan(void **state)
 }
 
 /* Where there is no memory for more, what there was is as before. */
-static void test_no_memory(void **state)
+static void test_no_memory(void **)
 {
-    struct deadlines deadlines = {0};
+    struct deadlines deadlines = {};
 
-    (void)state;
     assert_int_equal(deadlines_reserve(&deadlines, 3), GOSSIP_OK);
     deadlines_set(&deadlines, 2, 7);
     allocation_fail(1);
@@ -81,5 +81,5 @@ int main(void)
         cmocka_unit_test(test_no_memory),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -9,7 +9,7 @@
 
 #include "gossip/base/splitmix.h"
 
-enum { KEYS = 40 };
+constexpr int KEYS = 40;
 
 struct name {
     char text[12];
@@ -17,7 +17,7 @@ struct name {
 
 static struct name name_of(unsigned key)
 {
-    struct name name = {{0}};
+    struct name name = {{}};
 
     if (key < KEYS)
         snprintf(name.text, sizeof(name.text), "k%02u", key);
@@ -27,23 +27,22 @@ static struct name name_of(unsigned key)
 static void note(struct gossip_node *node, struct deleted **deleted, unsigned key, bool is_deleted)
 {
     struct name next = name_of(key + 1);
-    const char *after = key + 1 < KEYS ? next.text : NULL;
+    const char *after = key + 1 < KEYS ? next.text : nullptr;
 
     if (is_deleted)
         assert_int_equal(deleted_add(node, deleted, name_of(key).text, after), GOSSIP_OK);
-    else if (*deleted != NULL)
+    else if (*deleted != nullptr)
         assert_int_equal(deleted_remove(*deleted, name_of(key).text, after), GOSSIP_OK);
 }
 
 /* A stretch ends exactly at the next key that has a value. */
-static void test_against_a_model(void **state)
+static void test_against_a_model(void **)
 {
     static struct gossip_node node;
-    struct deleted *deleted = NULL;
+    struct deleted *deleted = nullptr;
     struct splitmix lots = {1};
     bool is_deleted[KEYS + 1] = {false};
 
-    (void)state;
     for (unsigned round = 0; round < 2000; round++) {
         unsigned key = (unsigned)splitmix_next(&lots) % KEYS;
 
@@ -53,8 +52,8 @@ static void test_against_a_model(void **state)
             const char *found = deleted_find(&node, deleted, name_of(i).text, 0);
 
             end = is_deleted[i] ? end : i;
-            assert_true((found != NULL) == is_deleted[i]);
-            if (found != NULL)
+            assert_true((found != nullptr) == is_deleted[i]);
+            if (found != nullptr)
                 assert_string_equal(found, name_of(end).text);
         }
     }
@@ -62,12 +61,11 @@ static void test_against_a_model(void **state)
 }
 
 /* A reader that began earlier still sees the value. A peer can bring one back without an event. */
-static void test_stretches_that_do_not_hold(void **state)
+static void test_stretches_that_do_not_hold(void **)
 {
     static struct gossip_node node = {.delivery = 5};
-    struct deleted *deleted = NULL;
+    struct deleted *deleted = nullptr;
 
-    (void)state;
     note(&node, &deleted, 3, true);
     assert_null(deleted_find(&node, deleted, "k03", 4));
     assert_non_null(deleted_find(&node, deleted, "k03", 5));
@@ -77,14 +75,13 @@ static void test_stretches_that_do_not_hold(void **state)
 }
 
 /* Living keys part the expired ones into many stretches. Past the limit, the long ones stay. */
-static void test_many_stretches(void **state)
+static void test_many_stretches(void **)
 {
     static struct gossip_node node;
-    struct deleted *deleted = NULL;
+    struct deleted *deleted = nullptr;
     char key[GOSSIP_VALUE_KEY_MAX + 1];
     char next[GOSSIP_VALUE_KEY_MAX + 1];
 
-    (void)state;
     note(&node, &deleted, 1, true);
     note(&node, &deleted, 2, true);
     for (unsigned i = 0; i < 40000; i += 2) {
@@ -93,7 +90,7 @@ static void test_many_stretches(void **state)
         assert_int_equal(deleted_add(&node, &deleted, key, next), GOSSIP_OK);
         node.records.eviction_sum++; /* As by the removal of a member. */
         snprintf(key, sizeof(key), "m%0200u", 0u);
-        assert_true(i > 20000 || deleted_find(&node, deleted, key, 0) != NULL);
+        assert_true(i > 20000 || deleted_find(&node, deleted, key, 0) != nullptr);
     }
     assert_null(deleted_find(&node, deleted, key, 0));
     assert_string_equal(deleted_find(&node, deleted, "k01", 0), "k03");
@@ -108,5 +105,5 @@ int main(void)
         cmocka_unit_test(test_stretches_that_do_not_hold),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

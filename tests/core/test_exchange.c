@@ -11,13 +11,13 @@
 GUARD(node_that_lacks_most_records_asks_for_a_range_if_there_is_room)
 {
     static const size_t lacked[] = {14, 15, NEEDED_RECORDS_MAX - 1, NEEDED_RECORDS_MAX};
-    uint8_t ids[NEEDED_RECORDS_MAX][GOSSIP_ID_SIZE] = {0};
+    uint8_t ids[NEEDED_RECORDS_MAX][GOSSIP_ID_SIZE] = {};
 
     for (size_t i = 0; i < NEEDED_RECORDS_MAX; i++)
         ids[i][GOSSIP_ID_SIZE - 1] = (uint8_t)(i + 1);
     for (int i = 0; is_case(i, 4); i++) {
         halt(2);
-        answer_with((struct wire_list){0},
+        answer_with((struct wire_list){},
                     (struct wire_list){.present = true,
                                        .last = ids[lacked[i] - 1],
                                        .entries = {ids[0], lacked[i] * GOSSIP_ID_SIZE}});
@@ -48,7 +48,7 @@ GUARD(search_for_records_takes_only_sound_ranges)
         uint8_t bytes[7 + 64];
     } cases[] = {
         {7, {[5] = 1}}, /* Sound: the sender has no record. */
-        {0, {0}},
+        {0, {}},
         {7, {[5] = 1, 1}},           /* Cut short. */
         {7, {[4] = 9, 1}},           /* Too deep. */
         {71, {[4] = 8, 0, 4}},       /* Too deep for sums. */
@@ -76,5 +76,5 @@ int main(void)
         GUARD_TEST(search_for_records_takes_only_sound_ranges),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -4,7 +4,7 @@
 
 GUARD(rate_is_optional_and_bounded)
 {
-    enum { WITHOUT = 2 + GOSSIP_ID_SIZE + 8 };
+    constexpr int WITHOUT = 2 + GOSSIP_ID_SIZE + 8;
     uint8_t message[WITHOUT + 4] = {FORWARD_ANSWER + FORWARD_OFFER, FITNESS_WIDE};
 
     halt_far();
@@ -49,5 +49,5 @@ int main(void)
         GUARD_TEST(peer_that_ignores_questions_is_left_alone),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -65,7 +65,7 @@ static struct query reach_page(enum query_kind kind)
     OK(gap_time(n1));
     while (asked_query().kind != kind) {
         struct query query = asked_query();
-        struct writer page = {0};
+        struct writer page = {};
 
         OK(give_page(n2, &query, &page));
         give(&page);
@@ -255,22 +255,23 @@ GUARD(authors_are_not_kept_before_the_floor_is_allowed)
 /* Each author names a whole roster, and takes a few bytes when it is packed. */
 GUARD(packed_page_does_not_grow_without_bound)
 {
-    enum { NAMED = 16000, FITTING = 3 * (PAGE_MAX / (NAMED * PAGE_MENTION_SIZE)) };
+    constexpr int NAMED = 16000;
+    constexpr int FITTING = 3 * (PAGE_MAX / (NAMED * PAGE_MENTION_SIZE));
     static uint8_t mentions[NAMED][PAGE_MENTION_SIZE];
 
     for (int is_over = 0; is_case(is_over, 2); is_over++) {
         struct query query = reach_page(QUERY_AUTHORS);
         struct writer honest = open_page(&query);
         struct page_item item = item_of(&honest, 1);
-        struct writer page = {0};
-        struct writer bytes = {0};
-        struct writer packed = {0};
-        struct roster roster = {0};
+        struct writer page = {};
+        struct writer bytes = {};
+        struct writer packed = {};
+        struct roster roster = {};
         struct page_author author;
 
         assert_true(page_read_author(&item, &author));
         author.key = add_member(n1, 1, 0)->key;
-        author.last.seal = NULL;
+        author.last.seal = nullptr;
         author.mentions = mentions[0];
         author.mention_count = NAMED;
         make_void_authors(author.key);
@@ -321,8 +322,8 @@ GUARD(packed_item_names_only_entries_of_the_roster)
         {{PAGE_AUTHOR}, 1, GOSSIP_ERR_FORGED},
     };
     static const uint8_t entries[2 * (GOSSIP_ID_SIZE + 1)] = {1};
-    struct writer buffer = {0};
-    struct roster roster = {0};
+    struct writer buffer = {};
+    struct roster roster = {};
 
     OK(roster_read(entries, sizeof(entries), &roster));
     for (int i = 0; is_case(i, sizeof(cases) / sizeof(cases[0])); i++) {
@@ -336,13 +337,14 @@ GUARD(packed_item_names_only_entries_of_the_roster)
 
 GUARD(packed_item_does_not_grow_past_a_page)
 {
-    enum { ENTRIES = 100, LIST_SIZE = ENTRIES * (GOSSIP_ID_SIZE + 1) };
+    constexpr int ENTRIES = 100;
+    constexpr int LIST_SIZE = ENTRIES * (GOSSIP_ID_SIZE + 1);
     static const uint8_t entries[LIST_SIZE];
     static const uint8_t list[] = {0, ENTRIES, 0, 0, 0};
     static uint8_t bytes[2 + (PAGE_MAX / LIST_SIZE + 1) * sizeof(list)] = {PAGE_AUTHOR};
     struct page_item item = {PAGE_PACKED, bytes, sizeof(bytes)};
-    struct writer buffer = {0};
-    struct roster roster = {0};
+    struct writer buffer = {};
+    struct roster roster = {};
 
     for (size_t at = 1; at + 1 < sizeof(bytes); at += sizeof(list))
         memcpy(bytes + at, list, sizeof(list));
@@ -360,7 +362,7 @@ GUARD(links_have_their_form_order_and_bound)
     static const size_t wrong[] = {1, LINKS_KEY_SIZE, LINKS_KEY_SIZE + PROOF_LINK_SIZE + 1,
                                    sizeof(bytes)};
     struct page_item item = {PAGE_LINKS, bytes, sizeof(bytes) - PROOF_LINK_SIZE};
-    struct taken_links links = {0};
+    struct taken_links links = {};
 
     for (int i = 0; is_case(i, 4); i++)
         assert_int_equal(taken_links_add(&links, &(struct page_item){PAGE_LINKS, bytes, wrong[i]}),
@@ -382,8 +384,8 @@ GUARD(links_have_their_form_order_and_bound)
 GUARD(value_without_its_links_must_lead_to_the_seal)
 {
     enum { SOUND, OTHER_BODY, OTHER_HASH, OTHER_BODY_AND_HASH, OTHER_SEAL, MORE_LINKS, CASES };
-    struct writer shared = {0};
-    struct writer values = {0};
+    struct writer shared = {};
+    struct writer values = {};
     struct chain_owner owner;
 
     halt(2);
@@ -391,13 +393,13 @@ GUARD(value_without_its_links_must_lead_to_the_seal)
                                  author_of(n2, n2)->stored.epoch};
     for (size_t i = 0; i < 3; i++)
         OK(try_publish(n2, &(struct publish_terms){.key = {"abc"[i]}}, 1));
-    put(n2, NULL);
+    put(n2, nullptr);
     prune_all_but(n2, 0);
     OK(give_page(n2, &(struct query){.kind = QUERY_LINKS}, &shared));
     OK(give_page(n2, &(struct query){.kind = QUERY_BARE}, &values));
     for (int i = 0; is_case(i, 6 * CASES); i++) {
         struct page_item item = item_of(&shared, 1);
-        struct taken_links links = {0};
+        struct taken_links links = {};
         struct excerpt excerpt;
         uint8_t inner[GOSSIP_HASH_SIZE];
         uint8_t hash[GOSSIP_HASH_SIZE];
@@ -434,8 +436,8 @@ GUARD(pages_go_only_to_members_that_ask_well)
 {
     uint8_t ask[19] = {[17] = 1, [18] = QUERY_AUTHORS};
     struct query query = {.kind = QUERY_LINKS};
-    struct writer page = {0};
-    char key[2 * GOSSIP_SIGNATURE_SIZE + 2] = {0};
+    struct writer page = {};
+    char key[2 * GOSSIP_SIGNATURE_SIZE + 2] = {};
 
     halt(2);
     prune_all_but(n1, 0);
@@ -463,7 +465,7 @@ GUARD(pages_go_only_to_members_that_ask_well)
 /* A taker notices by the version that the floor has moved between two pages. */
 GUARD(version_of_a_page_changes_with_the_floor)
 {
-    struct writer pages[2] = {0};
+    struct writer pages[2] = {};
 
     halt(2);
     prune_all_but(n1, 0);
@@ -481,7 +483,7 @@ GUARD(version_of_a_page_changes_with_the_floor)
 GUARD(value_of_a_peer_is_not_taken_after_the_floor_has_moved)
 {
     for (int has_moved = 0; is_case(has_moved, 2); has_moved++) {
-        struct kept_event kept = {0};
+        struct kept_event kept = {};
         struct floor_commit loss;
 
         halt(2);
@@ -489,7 +491,7 @@ GUARD(value_of_a_peer_is_not_taken_after_the_floor_has_moved)
         carry(n1, n2, MESSAGE_PART);
         prune_all_but(n1, 0);
         floor_commit_begin(n1, kept_of(n1), &loss);
-        assert_int_equal(kept_next(kept_of(n1), NULL, &kept), 1);
+        assert_int_equal(kept_next(kept_of(n1), nullptr, &kept), 1);
         assert_true(kept_remove(&loss.changes, &kept) >= 0);
         loss.marks.is_thinned = 1;
         OK(floor_commit_save(n1, &loss));
@@ -543,11 +545,11 @@ GUARD(end_of_an_archive_must_be_what_its_exporter_signed)
     halt(2);
     for (int why = 0; is_case(why, CASES); why++) {
         struct signer signer = identity_signer(n1->identity);
-        struct archive_writer writer = {0};
-        struct archive_reader reader = {0};
-        struct gossip_archive told = {0};
+        struct archive_writer writer = {};
+        struct archive_reader reader = {};
+        struct gossip_archive told = {};
         struct archive_block block;
-        struct writer bytes = {0};
+        struct writer bytes = {};
         struct reader source;
 
         OK(archive_write_pruned_header(&writer, n1->crypto, n1->identity->cluster));
@@ -587,8 +589,8 @@ static bool count_signature(const uint8_t *signature, const void *data, size_t s
 GUARD(shared_seal_is_verified_once)
 {
     struct gossip_crypto counting;
-    struct kept_event kept = {0};
-    struct proven proven = {0};
+    struct kept_event kept = {};
+    struct proven proven = {};
     struct chain_owner owner;
     struct chain_owner other;
 
@@ -600,14 +602,14 @@ GUARD(shared_seal_is_verified_once)
     counting = *real_crypto;
     counting.verify = count_signature;
     n1->crypto = &counting;
-    OK(gossip_verify(world_gossip(halted_world, 0), NULL, NULL, NULL));
+    OK(gossip_verify(world_gossip(halted_world, 0), nullptr, nullptr, nullptr));
     n1->crypto = real_crypto;
     assert_in_range(signatures, 1, 10);
 
     owner = other = (struct chain_owner){n1->identity->cluster, n1->identity->key,
                                          author_of(n1, n1)->stored.epoch};
     other.key = n2->identity->key;
-    while (kept_next(kept_of(n1), NULL, &kept) == 1) {
+    while (kept_next(kept_of(n1), nullptr, &kept) == 1) {
         struct excerpt moved;
 
         OK(kept_get_links(kept_of(n1), &kept));
@@ -653,7 +655,7 @@ GUARD(values_are_compared_again_after_an_eviction_but_not_after_a_removal)
         peer_of(n1, n2)->holdings.cuts = cuts_sum(n1);
         peer_of(n1, n2)->audit_ms = 0;
         OK(audit_review(n1, peer_of(n1, n2)->number));
-        assert_int_equal(n1->audits.present != NULL, evicts);
+        assert_int_equal(n1->audits.present != nullptr, evicts);
     }
 }
 
@@ -712,7 +714,7 @@ GUARD(malformed_hash_of_a_list_ends_the_comparison)
         page_end(&page, start);
         page.size -= why == CUT_OFF;
         give(&page);
-        assert_int_equal(n1->audits.present != NULL, why == SOUND);
+        assert_int_equal(n1->audits.present != nullptr, why == SOUND);
         assert_false(audit_has_work(n1));
     }
 }
@@ -741,5 +743,5 @@ int main(void)
         GUARD_TEST(malformed_hash_of_a_list_ends_the_comparison),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -101,7 +101,7 @@ GUARD(only_a_later_ack_without_the_request_ends_an_answer)
         assert_int_equal(flow->open, why == GIVEN_UP ? 0 : 100);
         assert_int_equal(flow->rest_count, why != GIVEN_UP);
         assert_int_equal(flow_answers(flow, REQUEST), why != GIVEN_UP);
-        assert_int_equal(flow->waiting.first == NULL, why == GIVEN_UP);
+        assert_int_equal(flow->waiting.first == nullptr, why == GIVEN_UP);
     }
 }
 
@@ -147,7 +147,7 @@ GUARD(part_is_lost_only_if_a_later_one_has_arrived_and_it_is_late)
         if (why != IS_THE_LAST)
             ack = ack_all_but(flow->peer->counter - 1, REQUEST);
         send_ack(&ack);
-        assert_int_equal(flow->lost.first != NULL, why == LOST);
+        assert_int_equal(flow->lost.first != nullptr, why == LOST);
     }
 }
 
@@ -293,7 +293,7 @@ GUARD(nothing_is_pushed_to_a_peer_that_will_pull_it)
     halt(2);
     flow = begin_answer(0);
     flow->rest_count = 1;
-    OK(try_publish(n1, NULL, 1));
+    OK(try_publish(n1, nullptr, 1));
     OK(publish_seal(n1));
     OK(spread_push(n1));
     assert_int_equal(count_sent(n1, n2, MESSAGE_PART), 0);
@@ -358,5 +358,5 @@ int main(void)
         GUARD_TEST(bursts_leave_half_of_the_rate),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -12,16 +12,16 @@
 GUARD(narrow_writer_sends_one_copy_to_the_wide_peer)
 {
     halt_with_office();
-    put(n1, NULL);
+    put(n1, nullptr);
     assert_ptr_equal(node_forwarder(n1), peer_of(n1, n2));
     assert_int_equal(count_sent(n1, n2, MESSAGE_LIGHT_PASS), 1);
-    assert_int_equal(count_sent(n1, NULL, MESSAGE_LIGHT_PUSH), 0);
+    assert_int_equal(count_sent(n1, nullptr, MESSAGE_LIGHT_PUSH), 0);
 }
 
 GUARD(node_without_peers_tells_of_no_limit_on_its_pushes)
 {
     halt_with_office();
-    put(n1, NULL);
+    put(n1, nullptr);
     for (size_t i = 0; i < n1->peers.count; i++) {
         assert_int_equal(spread_limit(n1), PUSH_QUICKER);
         n1->peers.items[i]->state = GOSSIP_PEER_SILENT;
@@ -33,14 +33,14 @@ GUARD(peer_with_the_same_line_is_no_forwarder)
 {
     halt_with_office();
     tell_rate(n2, NARROW_RATE);
-    put(n1, NULL);
+    put(n1, nullptr);
     assert_null(node_forwarder(n1));
 }
 
 GUARD(forwarder_that_keeps_an_event_is_left_within_five_seconds)
 {
     halt_with_office();
-    put(n1, NULL);
+    put(n1, nullptr);
     carry(n1, n2, MESSAGE_LIGHT_PASS);
     commit(n2);
     carry(n2, n1, MESSAGE_ACK);
@@ -80,7 +80,7 @@ static void forward_one(void)
 {
     struct gossip_node *others[] = {n3, n4};
 
-    put(n1, NULL);
+    put(n1, nullptr);
     assert_ptr_equal(node_forwarder(n1), peer_of(n1, n2));
     carry(n1, n2, MESSAGE_LIGHT_PASS);
     commit(n2);
@@ -139,7 +139,7 @@ GUARD(paid_line_does_not_serve_what_the_forwarder_is_passing_on)
 
         halt_with_office();
         n1->options.flags |= is_paid ? GOSSIP_SINGLE_COPY : 0;
-        put(n1, NULL);
+        put(n1, nullptr);
         seq = n1->forwarding.handed;
         assert_ptr_equal(node_forwarder(n1), peer_of(n1, n2));
         assert_false(forward_withholds(n1, peer_of(n1, n2), n1->self, seq));
@@ -191,7 +191,7 @@ GUARD(forwarder_heeds_the_prune_of_a_peer_behind_the_writers_router)
                                &(struct wire_spread){.prune = author}));
             assert_int_equal(carry(n3, n2, MESSAGE_SPREAD), GOSSIP_DATAGRAM_ACCEPTED);
         }
-        put(n1, NULL);
+        put(n1, nullptr);
         assert_int_equal(carry(n1, n2, MESSAGE_PART), GOSSIP_DATAGRAM_ACCEPTED);
         assert_int_equal(inet_pton(AF_INET6, cases[i].writer, peer_of(n2, n1)->address.ip), 1);
         assert_int_equal(inet_pton(AF_INET6, cases[i].peer, peer_of(n2, n3)->address.ip), 1);
@@ -217,5 +217,5 @@ int main(void)
         GUARD_TEST(forwarder_heeds_the_prune_of_a_peer_behind_the_writers_router),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

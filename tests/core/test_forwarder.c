@@ -18,7 +18,7 @@ static bool is_leased(const struct gossip_node *author)
 
 static bool takes_request(void)
 {
-    return forwarder_take_request(n1, &(uint32_t){0}, &(uint64_t){0});
+    return forwarder_take_request(n1, &(uint32_t){}, &(uint64_t){});
 }
 
 GUARD(lease_ends_by_itself_and_at_another_question)
@@ -70,5 +70,5 @@ int main(void)
         GUARD_TEST(train_ends_no_lease),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -9,19 +9,19 @@ static size_t send_train(void)
     lose_mail();
     pass(n1, gauge_deadline(n1) - n1->now_ms);
     OK(gauge_time(n1));
-    return count_sent(n1, NULL, MESSAGE_FORWARD);
+    return count_sent(n1, nullptr, MESSAGE_FORWARD);
 }
 
 /* All answers come, those behind the ballast so much later. */
 static void answer_train(uint64_t gap_ms)
 {
-    uint8_t name[GOSSIP_ID_SIZE] = {0};
+    uint8_t name[GOSSIP_ID_SIZE] = {};
 
     put_fixed(name, n1->gauge.name, 8);
     for (unsigned i = 0; i < 3 * GAUGE_SECTIONS; i++) {
         name[8] = (uint8_t)(i / 3);
         pass(n1, i == 3 ? gap_ms : 0);
-        OK(gauge_note_answer(n1, i / 3 == GAUGE_BALLAST ? NULL : n1->gauge.timer,
+        OK(gauge_note_answer(n1, i / 3 == GAUGE_BALLAST ? nullptr : n1->gauge.timer,
                              (struct forward_message){.author = name}));
     }
 }
@@ -153,5 +153,5 @@ int main(void)
         GUARD_TEST(limit_of_the_user_is_no_narrow_line),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

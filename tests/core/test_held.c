@@ -13,7 +13,7 @@
 #include "tests/support/allocation.h"
 #include "tests/support/property.h"
 
-enum { AUTHORS = 6 };
+constexpr int AUTHORS = 6;
 
 static const uint8_t seal[GOSSIP_SIGNATURE_SIZE] = {9, 8, 7};
 
@@ -90,7 +90,7 @@ static void check_chain(const struct chain *chain, const struct chain *expected)
 static void check_queue(const struct author *author, const struct model *model)
 {
     const struct held_event *event = author->held_first;
-    const struct held_event *previous = NULL;
+    const struct held_event *previous = nullptr;
     uint32_t number = author->stored.number;
     size_t bytes = 0;
 
@@ -129,19 +129,18 @@ static int append(struct held *held, struct author *author, uint64_t seq)
     uint8_t body[300];
 
     memset(body, fill_of(number, seq), sizeof(body));
-    return held_append(held, author, &chain, body, size_of(number, seq), seq % 4 == 0 ? seal : NULL,
-                       (uint32_t)(seq % 7));
+    return held_append(held, author, &chain, body, size_of(number, seq),
+                       seq % 4 == 0 ? seal : nullptr, (uint32_t)(seq % 7));
 }
 
-static void test_as_queues(void **state)
+static void test_as_queues(void **)
 {
     uint64_t seed = random_start();
     struct authors authors;
-    struct held held = {0};
-    struct model models[AUTHORS] = {{0}};
+    struct held held = {};
+    struct model models[AUTHORS] = {{}};
     size_t failures = 0;
 
-    (void)state;
     make_authors(&authors, AUTHORS);
     for (int step = 0; step < 20000; step++) {
         struct author *author = authors.items[random_below(&seed, AUTHORS)];
@@ -203,15 +202,15 @@ static void append_many(struct held *held, struct author *author, size_t count, 
     for (size_t i = 0; i < count; i++) {
         struct chain chain = chain_of(author->stored.number, author->tail.seq + 1);
 
-        assert_int_equal(held_append(held, author, &chain, body, body_size, NULL, 0), GOSSIP_OK);
+        assert_int_equal(held_append(held, author, &chain, body, body_size, nullptr, 0), GOSSIP_OK);
     }
     free(body);
 }
 
 /* Who gives way: the one that holds the most, by the bound that is broken. */
-static void test_who_gives_way(void **state)
+static void test_who_gives_way(void **)
 {
-    enum { MIB = 1048576 };
+    constexpr int MIB = 1048576;
     static const struct {
         struct {
             size_t count;
@@ -235,10 +234,9 @@ static void test_who_gives_way(void **state)
         {{{2500, 1}, {2500, 1}, {0, 0}}, {2048, 2048, 0}},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct authors authors;
-        struct held held = {0};
+        struct held held = {};
         uint32_t last_author = NO_AUTHOR;
         uint32_t above = NO_AUTHOR;
         size_t dropped;
@@ -267,15 +265,15 @@ static void test_who_gives_way(void **state)
 
 /* Many authors of one key, each of which holds little, give way to one of another that holds more;
  * and a key may have a bound of its own. */
-static void test_by_key(void **state)
+static void test_by_key(void **)
 {
-    enum { EACH = 1000, OWN = 1000 };
+    constexpr int EACH = 1000;
+    constexpr int OWN = 1000;
     struct authors authors;
-    struct held held = {0};
+    struct held held = {};
     uint32_t last_author = NO_AUTHOR;
     uint32_t above = NO_AUTHOR;
 
-    (void)state;
     make_authors(&authors, AUTHORS);
     authors.items[0]->stored.key[0] = 1;
     append_many(&held, authors.items[0], OWN, 10);
@@ -299,14 +297,13 @@ static void test_by_key(void **state)
 
 /* Whatever comes, the bounds hold after each trim, no more goes than must, and what one author
  * floods costs another nothing. */
-static void test_bounds(void **state)
+static void test_bounds(void **)
 {
     uint64_t seed = random_start();
     struct authors authors;
-    struct held held = {0};
+    struct held held = {};
     size_t dropped_in_all = 0;
 
-    (void)state;
     make_authors(&authors, AUTHORS);
     append_many(&held, authors.items[0], 100, 100);
     for (int step = 0; step < 400; step++) {
@@ -344,14 +341,13 @@ static void append_asked(struct held *held, struct author *author, size_t count,
 }
 
 /* What was asked for has more room, but not for one key, whatever its budget. */
-static void test_asked_events_have_room_for_each_key(void **state)
+static void test_asked_events_have_room_for_each_key(void **)
 {
     struct authors authors;
     struct held held = {.key_bytes = UINT64_MAX};
     uint32_t last = NO_AUTHOR;
     uint32_t above = NO_AUTHOR;
 
-    (void)state;
     make_authors(&authors, AUTHORS);
     for (uint32_t i = 0; i < AUTHORS; i++)
         authors.items[i]->stored.key[1] = (uint8_t)i;
@@ -367,22 +363,22 @@ static void test_asked_events_have_room_for_each_key(void **state)
 
 /* The oldest event stays although it is the largest: at the ceiling, and among the epochs of a key.
  */
-static void test_oldest_wait_stays(void **state)
+static void test_oldest_wait_stays(void **)
 {
-    enum { MANY = 80, SIZE = 1000000 };
+    constexpr int MANY = 80;
+    constexpr int SIZE = 1000000;
 
-    (void)state;
     for (unsigned are_keys = 0; are_keys < 2; are_keys++) {
         size_t kept = (are_keys ? HELD_MEMORY_MAX : GOSSIP_PENDING_BYTES) / SIZE;
         struct authors authors;
-        struct held held = {0};
+        struct held held = {};
 
         make_authors(&authors, MANY);
         for (uint32_t i = 0; i < MANY; i++) {
             authors.items[i]->stored.key[0] = (uint8_t)(are_keys * i);
             append_asked(&held, authors.items[i], 1, SIZE - i, i);
         }
-        held_trim(&held, &authors, &(uint32_t){0}, &(uint32_t){0});
+        held_trim(&held, &authors, &(uint32_t){}, &(uint32_t){});
         for (uint32_t i = 0; i < MANY; i++)
             assert_int_equal(authors.items[i]->held_count, i < kept);
         clear_all(&held, &authors);
@@ -400,5 +396,5 @@ int main(void)
         cmocka_unit_test(test_oldest_wait_stays),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -12,7 +12,7 @@
 
 #define LAST_MS ((UINT64_C(1) << 47) - 1)
 
-static void test_tick(void **state)
+static void test_tick(void **)
 {
     static const struct {
         uint64_t clock_ms;
@@ -37,7 +37,6 @@ static void test_tick(void **state)
         {LAST_MS, 65535, 100, LAST_MS, 65535},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         uint64_t clock = hlc_make(cases[i].clock_ms, cases[i].counter);
         uint64_t expected = hlc_make(cases[i].expected_ms, cases[i].expected_counter);
@@ -50,9 +49,9 @@ static void test_tick(void **state)
     }
 }
 
-static void test_merge(void **state)
+static void test_merge(void **)
 {
-    enum { AHEAD = GOSSIP_HLC_AHEAD_MS };
+    constexpr int AHEAD = GOSSIP_HLC_AHEAD_MS;
     static const struct {
         const char *what;
         uint64_t clock;
@@ -89,7 +88,6 @@ static void test_merge(void **state)
 #undef HLC
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         uint64_t clock = cases[i].clock;
         bool ahead = hlc_merge(&clock, cases[i].stamp, cases[i].wall_ms);
@@ -102,14 +100,13 @@ static void test_merge(void **state)
 
 /* Whatever the wall does and the others stamp: the clock grows, passes what it has honestly seen,
  * and is not dragged further than the wall and the limit allow. */
-static void test_any_walls_and_stamps(void **state)
+static void test_any_walls_and_stamps(void **)
 {
     uint64_t seed = random_start();
     uint64_t clock = 0;
     uint64_t wall = 1000000;
     uint64_t greatest_wall = wall;
 
-    (void)state;
     for (int i = 0; i < 200000; i++) {
         uint64_t before = clock;
         uint64_t stamp;
@@ -154,11 +151,10 @@ static void test_any_walls_and_stamps(void **state)
 }
 
 /* Of two stamps that are merged, the greater one never leaves the clock lesser. */
-static void test_merge_is_monotonic(void **state)
+static void test_merge_is_monotonic(void **)
 {
     uint64_t seed = random_start();
 
-    (void)state;
     for (int i = 0; i < 20000; i++) {
         uint64_t wall = 10000;
         uint64_t start = hlc_make(wall - 600, 0) + random_below(&seed, 1200 << 16);
@@ -182,5 +178,5 @@ int main(void)
         cmocka_unit_test(test_merge_is_monotonic),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

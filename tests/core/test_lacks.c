@@ -10,9 +10,9 @@
 GUARD(exchange_shows_who_lacks_what)
 {
     halt(2);
-    put(n2, NULL);
+    put(n2, nullptr);
     n1->amnesia.evidence = GOSSIP_EVIDENCE_SIDE;
-    put(n1, NULL);
+    put(n1, nullptr);
     exchange(n1, n2);
     assert_int_equal(peer_of(n1, n2)->holdings.ours.seq, 2);
     assert_int_equal(peer_of(n1, n2)->holdings.theirs.seq, 2);
@@ -23,7 +23,7 @@ GUARD(own_full_disk_blames_no_peer)
 {
     for (int is_full = 0; is_case(is_full, 2); is_full++) {
         halt(2);
-        put(n2, NULL);
+        put(n2, nullptr);
         n1->space.is_read_only = is_full;
         for (int i = 0; i < 5; i++) {
             lose_mail();
@@ -44,7 +44,7 @@ GUARD(events_that_never_come_are_called_stuck)
 
     halt(2);
     peer = peer_of(n1, n2);
-    put(n1, NULL);
+    put(n1, nullptr);
     n1->pulls.pulled_ms = peer->holdings.advanced_ms = 0;
     for (uint64_t periods = 0; periods <= 30; periods++) {
         enum gossip_progress expected = periods < 10   ? GOSSIP_PROGRESS_FOLLOWING
@@ -143,5 +143,5 @@ int main(void)
         GUARD_TEST(pause_is_not_taken_for_stuck),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

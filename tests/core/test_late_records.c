@@ -201,7 +201,7 @@ GUARD(revocations_stay_fresh_across_a_restart)
 
     for (int i = 0; is_case(i, 3); i++) {
         const struct gossip_identity *early;
-        const struct gossip_identity *last = NULL;
+        const struct gossip_identity *last = nullptr;
 
         halt(2);
         early = add_member(n1, 99, 0);
@@ -296,5 +296,5 @@ int main(void)
         GUARD_TEST(revocation_is_complete_when_each_member_has_shown_it),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

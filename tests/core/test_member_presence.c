@@ -47,17 +47,7 @@ GUARD(four_questions_differ)
     }
 }
 
-enum {
-    IS_HEARD = 1,
-    HAS_TOLD = 2,
-    KEEPS_EVENTS = 4,
-    TAKES_FLOORS = 8,
-    HAS_RECORDS = 16,
-    HAS_EVENTS = 32,
-    HAS_VERSION = 64,
-    HAS_LACKS = 128,
-    AGE_UNIT_MS = 128
-};
+constexpr int IS_HEARD = 1;
 
 GUARD(only_a_fresh_answer_vouches)
 {
@@ -128,7 +118,7 @@ GUARD(stall_of_a_silent_peer_does_not_stay_in_its_round_trip)
 GUARD(limited_member_cannot_feign_a_nat)
 {
     for (int is_limited = 0; is_case(is_limited, 2); is_limited++) {
-        uint8_t entry[GOSSIP_ID_SIZE + ADDRESS_SIZE] = {0};
+        uint8_t entry[GOSSIP_ID_SIZE + ADDRESS_SIZE] = {};
         struct wire_addresses hint = {.entries = {entry, sizeof(entry)}};
         uint8_t message[GOSSIP_PLAIN_MAX];
 
@@ -174,5 +164,5 @@ int main(void)
         GUARD_TEST(path_that_a_nat_had_closed_raises_no_doubt),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

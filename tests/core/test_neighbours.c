@@ -197,5 +197,5 @@ int main(void)
         GUARD_TEST(peer_that_begins_an_exchange_gets_the_list_again),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -22,9 +22,9 @@ struct lone_node {
 
 static void open_node(struct lone_node *node, enum gossip_sqlite_mode mode)
 {
-    if (node->disk != NULL)
+    if (node->disk != nullptr)
         assert_int_equal(
-            virtual_disk_open_store(node->disk, "node.db", mode, NULL, 0, &node->options.store),
+            virtual_disk_open_store(node->disk, "node.db", mode, nullptr, 0, &node->options.store),
             GOSSIP_OK);
     assert_int_equal(gossip_create(&node->options, &node->gossip), GOSSIP_OK);
 }
@@ -51,7 +51,7 @@ static void start(struct lone_node *node, bool has_disk)
 static void restart(struct lone_node *node, enum virtual_damage damage)
 {
     gossip_destroy(node->gossip);
-    if (node->disk != NULL) {
+    if (node->disk != nullptr) {
         node->options.store->ops->close(node->options.store);
         virtual_disk_restart(node->disk, damage);
     }
@@ -71,7 +71,7 @@ static uint64_t ask(struct lone_node *node, const char *once, const char *data)
 {
     uint64_t ticket;
 
-    if (once == NULL)
+    if (once == nullptr)
         assert_int_equal(gossip_publish(node->gossip, data, strlen(data), &ticket), 0);
     else
         assert_int_equal(
@@ -110,7 +110,7 @@ static void tell_story(bool has_disk)
 
     start(&node, has_disk);
     publish(&node, "a", "one", GOSSIP_OK, 1, false);
-    publish(&node, NULL, "one", GOSSIP_OK, 2, false); /* Without a key it is another. */
+    publish(&node, nullptr, "one", GOSSIP_OK, 2, false); /* Without a key it is another. */
     publish(&node, "b", "one", GOSSIP_OK, 3, false);
     publish(&node, "a", "one", GOSSIP_OK, 1, true);
     publish(&node, "ab", "", GOSSIP_OK, 4, false);
@@ -131,29 +131,26 @@ static void tell_story(bool has_disk)
         GOSSIP_OK);
     assert_int_equal(event.size, 3);
     assert_memory_equal(event.data, "one", 3);
-    assert_int_equal(gossip_verify(node.gossip, NULL, NULL, NULL), GOSSIP_OK);
+    assert_int_equal(gossip_verify(node.gossip, nullptr, nullptr, nullptr), GOSSIP_OK);
     end(&node);
 }
 
-static void test_in_memory(void **state)
+static void test_in_memory(void **)
 {
-    (void)state;
     tell_story(false);
 }
 
-static void test_on_disk(void **state)
+static void test_on_disk(void **)
 {
-    (void)state;
     tell_story(true);
 }
 
 /* Of requests that come together the first is written, and the others are told of it. */
-static void test_one_batch(void **state)
+static void test_one_batch(void **)
 {
     struct lone_node node;
     struct gossip_stats stats;
 
-    (void)state;
     start(&node, false);
     for (int i = 0; i < 3; i++) {
         ask(&node, "a", "one");
@@ -173,13 +170,12 @@ static void test_one_batch(void **state)
 
 /* The process is killed, or the power fails, at any moment: after the retry there is one event,
  * whatever was acknowledged. */
-static void test_crashes(void **state)
+static void test_crashes(void **)
 {
     unsigned crashes = 0;
     unsigned written = 0;
     bool crashed = true;
 
-    (void)state;
     for (uint64_t at = 2; crashed; at++) {
         struct lone_node node;
         struct gossip_result result;
@@ -212,18 +208,17 @@ static void test_crashes(void **state)
     assert_true(crashes > 0 && written > 1 && written < crashes);
 }
 
-static void test_limits(void **state)
+static void test_limits(void **)
 {
     static const char key[GOSSIP_ONCE_MAX + 1] = "k";
     struct lone_node node;
     uint64_t ticket;
 
-    (void)state;
     start(&node, false);
     assert_int_equal(gossip_publish_once(node.gossip, "x", 1, key, 0, &ticket), GOSSIP_ERR_INVALID);
     assert_int_equal(gossip_publish_once(node.gossip, "x", 1, key, GOSSIP_ONCE_MAX + 1, &ticket),
                      GOSSIP_ERR_INVALID);
-    assert_int_equal(gossip_publish_once(node.gossip, NULL, 101, key, 1, &ticket),
+    assert_int_equal(gossip_publish_once(node.gossip, nullptr, 101, key, 1, &ticket),
                      GOSSIP_ERR_LIMIT);
     assert_int_equal(gossip_publish_once(node.gossip, "x", 1, key, GOSSIP_ONCE_MAX, &ticket),
                      GOSSIP_OK);
@@ -242,5 +237,5 @@ int main(void)
     };
 
     virtual_disk_install(1);
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -36,52 +36,48 @@ static bool read_options(struct present *ret_options, const void *given)
     return options_read(ret_options, sizeof(*ret_options), sizeof(struct first), given);
 }
 
-static void test_of_the_same_version(void **state)
+static void test_of_the_same_version(void **)
 {
     const struct present given = {sizeof(given), 3, 4};
     struct present options;
 
-    (void)state;
     assert_true(read_options(&options, &given));
     assert_memory_equal(&options, &given, sizeof(given));
 }
 
-static void test_what_an_earlier_version_lacks_is_zero(void **state)
+static void test_what_an_earlier_version_lacks_is_zero(void **)
 {
     const struct first given = {sizeof(given), 3};
     struct present options;
 
-    (void)state;
     assert_true(read_options(&options, &given));
     assert_int_equal(options.speed, 3);
     assert_int_equal(options.colour, 0);
 }
 
-static void test_what_a_later_version_has_may_be_zero_only(void **state)
+static void test_what_a_later_version_has_may_be_zero_only(void **)
 {
     struct later given = {sizeof(given), 3, 4, 0};
     struct present options;
 
-    (void)state;
     assert_true(read_options(&options, &given));
     assert_int_equal(options.colour, 4);
     given.taste = 1;
     assert_false(read_options(&options, &given));
 }
 
-static void test_shorter_than_any_version_is_refused(void **state)
+static void test_shorter_than_any_version_is_refused(void **)
 {
     struct present given = {sizeof(struct first) - 1, 3, 4};
     struct present options;
 
-    (void)state;
     assert_false(read_options(&options, &given));
     given.size = 0;
     assert_false(read_options(&options, &given));
 }
 
 /* As a whole: a program of a later version makes a node, unless it asks for what is not there. */
-static void test_nodes_of_a_later_version(void **state)
+static void test_nodes_of_a_later_version(void **)
 {
     struct {
         struct gossip_options options;
@@ -92,7 +88,6 @@ static void test_nodes_of_a_later_version(void **state)
     struct gossip_store *store;
     struct gossip *gossip;
 
-    (void)state;
     assert_int_equal(gossip_memory_open(&store), GOSSIP_OK);
     assert_int_equal(gossip_cluster_create(gossip_system_time(), &cluster), GOSSIP_OK);
     assert_int_equal(gossip_identity_create(cluster, "a", 0, gossip_system_time(), &identity),
@@ -120,5 +115,5 @@ int main(void)
         cmocka_unit_test(test_nodes_of_a_later_version),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

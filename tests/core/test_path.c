@@ -20,9 +20,10 @@ static enum gossip_verdict take_piece(struct path *path, uint64_t counter, const
 
 GUARD(path_is_narrow_after_nine_large_losses_in_a_row)
 {
-    enum { LATE_MS = 10, KNOWN_MS = 600000 };
+    constexpr int LATE_MS = 10;
+    constexpr int KNOWN_MS = 600000;
     struct ack ack = {.size = ACK_BITS_LEAST / 8};
-    struct path path = {0};
+    struct path path = {};
 
     for (uint64_t counter = 1; counter <= 18; counter++) {
         assert_int_equal(path_count_pieces(&path, large.size, 0), 1);
@@ -53,7 +54,7 @@ GUARD(piece_must_fit_its_message)
         {9, {0, 2, 6}, 4},  {9, {0, 2, 6}, 2},
         {21, {1, 3, 9}, 3}, {21, {1, 2, 6}, 3},
     };
-    struct path path = {0};
+    struct path path = {};
     size_t size;
 
     assert_int_equal(take_piece(&path, 20, (unsigned[]){0, 3, 6}, 2, &size),
@@ -108,5 +109,5 @@ int main(void)
         GUARD_TEST(message_in_pieces_is_checked_like_a_whole_one),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -22,13 +22,12 @@ static struct gossip_address address(unsigned number)
 }
 
 /* The table is full: what was only heard of and has kept silent gives way, and nothing else. */
-static void test_full_table(void **state)
+static void test_full_table(void **)
 {
-    struct peers peers = {0};
+    struct peers peers = {};
     struct gossip_address next = address(TARGETS_MAX);
     struct target *target;
 
-    (void)state;
     for (unsigned i = 0; i < TARGETS_MAX; i++) {
         struct gossip_address known = address(i);
 
@@ -61,15 +60,14 @@ static void test_full_table(void **state)
 }
 
 /* Names have moved: other addresses are tried for ever, at once. */
-static void test_configure(void **state)
+static void test_configure(void **)
 {
-    struct peers peers = {0};
+    struct peers peers = {};
     struct gossip_address given[] = {address(1), address(2), address(2)};
     struct gossip_address later[] = {address(2), address(3)};
     struct gossip_address many[TARGETS_MAX + 1];
     struct target *target;
 
-    (void)state;
     assert_int_equal(dialer_configure(&peers, given, 3, 5, 1000), GOSSIP_OK);
     assert_int_equal(peers.target_count, 2);
     targets_find(&peers, &given[1])->due_ms = 70000;
@@ -95,17 +93,16 @@ static void test_configure(void **state)
     assert_int_equal(peers.target_count, TARGETS_MAX);
     assert_non_null(targets_find(&peers, &given[0]));
     assert_null(targets_find(&peers, &later[0]));
-    assert_int_equal(dialer_configure(&peers, NULL, 0, 30, 1000), GOSSIP_OK);
+    assert_int_equal(dialer_configure(&peers, nullptr, 0, 30, 1000), GOSSIP_OK);
     assert_false(targets_find(&peers, &many[0])->configured);
     peers_clear(&peers);
 }
 
 /* Patience follows the slowest answer at once, and comes back from it slowly. */
-static void test_patience(void **state)
+static void test_patience(void **)
 {
     struct peer peer = {.rtt_ms = RTT_UNKNOWN_MS};
 
-    (void)state;
     assert_int_equal(peer_patience(&peer), 1000);
     peer_note_rtt(&peer, 10000);
     assert_int_equal(peer_patience(&peer), 20200);
@@ -117,32 +114,30 @@ static void test_patience(void **state)
 }
 
 /* The shortest round trip follows a route that has become longer, but not a passing queue. */
-static void test_shortest_trip_ages(void **state)
+static void test_shortest_trip_ages(void **)
 {
     struct peer peer = {.rtt_ms = 100, .near_ms = 100, .least_ms = 100};
     uint64_t now_ms = 0;
 
-    (void)state;
     for (; now_ms < 600000; now_ms += 1000) {
-        peers_note_answer(NULL, &peer, now_ms, now_ms + (now_ms % 50000 == 0 ? 3 : 60));
+        peers_note_answer(nullptr, &peer, now_ms, now_ms + (now_ms % 50000 == 0 ? 3 : 60));
         assert_int_equal(peer.least_ms, 3);
     }
     for (; now_ms < 730000; now_ms += 1000)
-        peers_note_answer(NULL, &peer, now_ms, now_ms + 60);
+        peers_note_answer(nullptr, &peer, now_ms, now_ms + 60);
     assert_int_equal(peer.least_ms, 60);
 }
 
 /* A thousand peers are found by node id and by key, those that are not there are not, and what is
  * due for one is found among all. */
-static void test_found(void **state)
+static void test_found(void **)
 {
-    enum { MANY = 1000 };
+    constexpr int MANY = 1000;
     uint64_t seed = random_start();
-    struct peers peers = {0};
-    struct certificate certificates[MANY] = {0};
+    struct peers peers = {};
+    struct certificate certificates[MANY] = {};
     uint32_t number;
 
-    (void)state;
     for (uint32_t i = 0; i < MANY; i++) {
         put_fixed(certificates[i].node, random_next(&seed), 8);
         put_fixed(certificates[i].key, random_next(&seed), 8);
@@ -170,9 +165,10 @@ static void test_found(void **state)
 
 /* A peer fell silent after a long pause, and speaks again by itself: a firewall was in the way,
  * unless another peer fell silent at about the same time. */
-static void test_firewall(void **state)
+static void test_firewall(void **)
 {
-    enum { SILENT_MS = 10 * 3600000, MINUTE_MS = 60000 };
+    constexpr int SILENT_MS = 10 * 3600000;
+    constexpr int MINUTE_MS = 60000;
     static const struct {
         uint64_t other_silent_ms; /* 0: never. */
         uint64_t quiet_ms;
@@ -188,9 +184,8 @@ static void test_firewall(void **state)
         {2 * SILENT_MS, 2 * MINUTE_MS, KEEP_FIRST_MS},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        struct peers peers = {0};
+        struct peers peers = {};
         struct certificate certificates[2] = {{.node = {1}, .key = {1}}, {.node = {2}, .key = {2}}};
         uint32_t number;
 
@@ -215,5 +210,5 @@ int main(void)
         cmocka_unit_test(test_firewall),   cmocka_unit_test(test_shortest_trip_ages),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -17,7 +17,8 @@
 #include <unistd.h>
 #include <cmocka.h>
 
-enum { TEXT_SIZE = 256, OPEN_FAILED = 99 };
+constexpr int TEXT_SIZE = 256;
+constexpr int OPEN_FAILED = 99;
 
 struct place {
     char directory[64];
@@ -39,16 +40,16 @@ struct behaviour {
 static struct gossip *open_gossip(const struct place *place, const struct behaviour *behaviour,
                                   struct gossip_store **ret_store)
 {
-    struct gossip *gossip = NULL;
+    struct gossip *gossip = nullptr;
 
-    if (gossip_sqlite_open(place->path, GOSSIP_SQLITE_OPEN, NULL, 0, ret_store) < 0 ||
+    if (gossip_sqlite_open(place->path, GOSSIP_SQLITE_OPEN, nullptr, 0, ret_store) < 0 ||
         gossip_create(&(struct gossip_options){.size = sizeof(struct gossip_options),
                                                .store = *ret_store,
                                                .time = gossip_system_time(),
                                                .identity = place->identity,
                                                .poison_crashes = behaviour->crashes},
                       &gossip) < 0)
-        return NULL;
+        return nullptr;
     return gossip;
 }
 
@@ -62,11 +63,11 @@ static int run_program(const struct place *place, const struct behaviour *behavi
     struct gossip_stats stats;
     struct gossip_event event;
 
-    if (gossip == NULL || seen == NULL)
+    if (gossip == nullptr || seen == nullptr)
         return OPEN_FAILED;
-    setvbuf(seen, NULL, _IONBF, 0);
+    setvbuf(seen, nullptr, _IONBF, 0);
     while (!behaviour->looks_away && gossip_event_pop(gossip, &event) == 1) {
-        if (behaviour->dies_of != NULL && event.size == strlen(behaviour->dies_of) &&
+        if (behaviour->dies_of != nullptr && event.size == strlen(behaviour->dies_of) &&
             memcmp(event.data, behaviour->dies_of, event.size) == 0) {
             if (behaviour->runs && gossip_run(gossip) < 0)
                 return OPEN_FAILED;
@@ -146,7 +147,7 @@ static int begin(void **state)
     assert_int_equal(
         gossip_identity_create(place->cluster, "n1", 0, gossip_system_time(), &place->identity),
         GOSSIP_OK);
-    assert_int_equal(gossip_sqlite_open(place->path, GOSSIP_SQLITE_CREATE, NULL, 0, &store),
+    assert_int_equal(gossip_sqlite_open(place->path, GOSSIP_SQLITE_CREATE, nullptr, 0, &store),
                      GOSSIP_OK);
     store->ops->close(store);
     publish(place, "a");
@@ -161,7 +162,7 @@ static int end(void **state)
     struct place *place = *state;
     char lock[128];
 
-    gossip_store_remove(place->path, NULL, 0);
+    gossip_store_remove(place->path, nullptr, 0);
     snprintf(lock, sizeof(lock), "%s.lock", place->path);
     unlink(lock);
     unlink(place->seen);
@@ -207,7 +208,7 @@ static void test_event_stays(void **state)
         strncat(text, (const char *)event.data, event.size);
     gossip_log_close(log);
     assert_string_equal(text, "abc");
-    assert_int_equal(gossip_verify(gossip, NULL, NULL, NULL), GOSSIP_OK);
+    assert_int_equal(gossip_verify(gossip, nullptr, nullptr, nullptr), GOSSIP_OK);
     gossip_destroy(gossip);
     store->ops->close(store);
 }
@@ -259,5 +260,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_options, begin, end),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

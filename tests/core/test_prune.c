@@ -18,10 +18,10 @@
 
 static struct gossip_pruned prune(unsigned flags)
 {
-    struct gossip_pruned pruned = {0};
+    struct gossip_pruned pruned = {};
 
     OK(key_index_prepare(n1));
-    OK(prune_slice(n1, &(struct gossip_retention){0}, flags, n1->wall_ms, &pruned));
+    OK(prune_slice(n1, &(struct gossip_retention){}, flags, n1->wall_ms, &pruned));
     return pruned;
 }
 
@@ -53,7 +53,7 @@ GUARD(limit_overtakes_members_and_keeps_the_only_copy)
     for (int i = 0; is_case(i, sizeof(cases) / sizeof(cases[0])); i++) {
         halt(3);
         for (size_t j = 0; j < 3; j++)
-            put(n1, NULL);
+            put(n1, nullptr);
         confirm(n2, n1, cases[i].has[0]);
         confirm(n3, n1, cases[i].has[1]);
         peer_of(n1, n2)->holdings.is_reported = cases[i].is_reported[0];
@@ -67,17 +67,17 @@ GUARD(limit_overtakes_members_and_keeps_the_only_copy)
 GUARD(floor_stays_forced_until_the_member_has_caught_up)
 {
     halt(3);
-    put(n1, NULL);
+    put(n1, nullptr);
     confirm(n2, n1, 2);
     prune(PRUNE_FORCED);
     assert_true(reload(n1)->floor.marks.is_forced);
 
     halt(3);
-    put(n1, NULL);
+    put(n1, nullptr);
     confirm(n2, n1, 2);
     prune(PRUNE_FORCED);
     for (uint64_t seq = 2; seq <= 3; seq++) {
-        put(n2, NULL);
+        put(n2, nullptr);
         carry(n2, n1, MESSAGE_PART);
         confirm(n2, n2, seq);
         confirm(n3, n2, seq);
@@ -116,11 +116,11 @@ GUARD(behind_the_only_copy_go_events_whose_causes_are_gone)
 
         halt(2);
         prune_all_but(n1, 0);
-        put(n1, NULL);
-        put(n2, NULL);
+        put(n1, nullptr);
+        put(n2, nullptr);
         if (why == CAUSE_STAYS)
             carry(n1, n2, MESSAGE_PART);
-        put(n2, NULL);
+        put(n2, nullptr);
         carry(n2, n1, MESSAGE_PART);
         confirm(n2, n2, why == NOBODY_ELSE_HAS_IT ? 2 : 3);
         if (why == IS_CUT)
@@ -171,7 +171,7 @@ GUARD(retention_keeps_an_event_in_doubt)
 
 static void prune_with(uint64_t keep_events, unsigned flags)
 {
-    struct gossip_pruned pruned = {0};
+    struct gossip_pruned pruned = {};
 
     commit(n1);
     OK(key_index_prepare(n1));
@@ -217,7 +217,7 @@ GUARD(only_thinning_drops_values_that_a_cut_could_bring_back)
 
 GUARD(only_values_of_deleted_keys_are_dropped)
 {
-    struct place place = {0};
+    struct place place = {};
     const struct author *own;
 
     halt(2);
@@ -235,7 +235,7 @@ GUARD(only_values_of_deleted_keys_are_dropped)
     erase(n1, "deleted");
     prove_fork(n1, n2, 2);
     commit(n1);
-    place = (struct place){0};
+    place = (struct place){};
     OK(key_index_prepare(n1));
     OK(raise_drop_kept(n1, true, &place));
     assert_false(is_kept(kept_of(n1), "deleted", own, 2));
@@ -256,7 +256,7 @@ static uint64_t look(struct arrivals *arrivals)
 
 GUARD(event_is_old_only_once_it_has_been_here_for_long)
 {
-    struct arrivals arrivals = {0};
+    struct arrivals arrivals = {};
 
     halt(1);
     for (uint64_t half_hours = 0; half_hours < 200; half_hours++) {
@@ -270,7 +270,7 @@ GUARD(event_is_old_only_once_it_has_been_here_for_long)
             assert_in_range(old, half_hours - 48, half_hours - 47);
         pass(n1, HOUR_MS / 2);
         if (half_hours == 100)
-            arrivals = (struct arrivals){0}; /* As after a restart. */
+            arrivals = (struct arrivals){}; /* As after a restart. */
     }
     assert_int_equal(arrivals.jumped_ms, 0);
 }
@@ -280,7 +280,7 @@ GUARD(nothing_is_old_for_a_while_after_the_clock_has_jumped)
     enum { SMALL_JUMP, RUNNING, LARGE_JUMP, JUMP_WHILE_DOWN, CASES };
 
     for (int why = 0; is_case(why, CASES); why++) {
-        struct arrivals arrivals = {0};
+        struct arrivals arrivals = {};
 
         halt(1);
         look(&arrivals);
@@ -291,7 +291,7 @@ GUARD(nothing_is_old_for_a_while_after_the_clock_has_jumped)
         else
             n1->wall_ms += DAY_MS / 2 + HOUR_MS + (why != SMALL_JUMP);
         if (why == JUMP_WHILE_DOWN)
-            arrivals = (struct arrivals){0};
+            arrivals = (struct arrivals){};
         assert_int_equal(look(&arrivals), why < LARGE_JUMP);
         assert_int_equal(arrivals.jumped_ms != 0, why >= LARGE_JUMP);
         pass(n1, DAY_MS / 32 - 1);
@@ -303,7 +303,7 @@ GUARD(nothing_is_old_for_a_while_after_the_clock_has_jumped)
 
 GUARD(events_of_earlier_runs_need_no_sample)
 {
-    struct arrivals arrivals = {0};
+    struct arrivals arrivals = {};
     uint64_t old;
 
     halt(2);
@@ -315,7 +315,7 @@ GUARD(events_of_earlier_runs_need_no_sample)
 
 GUARD(clock_that_is_set_back_makes_nothing_older)
 {
-    struct arrivals arrivals = {0};
+    struct arrivals arrivals = {};
 
     halt(1);
     look(&arrivals);
@@ -329,19 +329,14 @@ GUARD(clock_that_is_set_back_makes_nothing_older)
 
 static enum gossip_need needs[2]; /* The last two that the table was told. */
 
-static void note_need(struct gossip_table *table, enum gossip_need need)
+static void note_need(struct gossip_table *, enum gossip_need need)
 {
-    (void)table;
     needs[0] = needs[1];
     needs[1] = need;
 }
 
-static int save_nothing(struct gossip_table *table, const struct gossip_entry *entries,
-                        size_t count)
+static int save_nothing(struct gossip_table *, const struct gossip_entry *, size_t)
 {
-    (void)table;
-    (void)entries;
-    (void)count;
     return GOSSIP_ERR_FULL;
 }
 
@@ -355,13 +350,13 @@ GUARD(only_pruning_may_use_the_reserve)
         ops.need = note_need;
         ops.save = save_nothing;
         n1->floor.table->ops = &ops;
-        put(n1, keeps ? "a" : NULL);
+        put(n1, keeps ? "a" : nullptr);
         prune_all_but(n1, 0);
         assert_int_equal(needs[0], keeps ? GOSSIP_NEED_KEEP : GOSSIP_NEED_PRUNE);
         assert_int_equal(needs[1], GOSSIP_NEED_WRITE);
 
         /* A full disk does not keep the node from finding what to prune. */
-        look(&(struct arrivals){0});
+        look(&(struct arrivals){});
     }
 }
 
@@ -371,7 +366,7 @@ GUARD(marks_have_at_least_the_fields_of_the_first_version)
 
     halt(1);
     for (int size = 1; is_case(size, sizeof(bytes)); size++) {
-        struct table_changes changes = {0};
+        struct table_changes changes = {};
         struct floor_marks marks;
 
         OK(blob_put(&changes, (struct blob_key){SPACE_MARKS, (const uint8_t *)"floor", 5},
@@ -386,7 +381,7 @@ GUARD(marks_have_at_least_the_fields_of_the_first_version)
 
 GUARD(count_of_kept_values_begins_anew_when_the_floor_moves)
 {
-    struct recount recount = {0};
+    struct recount recount = {};
 
     halt(2);
     put(n1, "b");
@@ -417,5 +412,5 @@ int main(void)
         GUARD_TEST(count_of_kept_values_begins_anew_when_the_floor_moves),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

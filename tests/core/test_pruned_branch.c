@@ -15,7 +15,7 @@
 #include "gossip/sync/progress/receipts.h"
 #include "tests/core/halted.h"
 
-enum { CUT = 3 };
+constexpr int CUT = 3;
 
 static void put_keys(struct gossip_node *node, struct gossip_node *other, unsigned count)
 {
@@ -71,14 +71,14 @@ GUARD(owner_gets_all_that_is_left_in_pages_of_bounded_work)
         {1, 0, 0, 1}, {1, 1, 0, 2}, {240, 0, 0, 2}, {2, 240, 0, 3}, {2, 0, 2500, 3}};
 
     for (int i = 0; is_case(i, sizeof(cases) / sizeof(*cases)); i++) {
-        struct pruned_branch branch = {0};
+        struct pruned_branch branch = {};
         struct query query;
         unsigned pages = 0;
 
         prune_branch(cases[i][0], cases[i][1], cases[i][2], false);
         assert_int_equal(pruned_branch_begin(n1, &branch, &query), 1);
         for (int result = 1; result > 0; pages++) {
-            struct writer page = {0};
+            struct writer page = {};
 
             OK(give_page(n2, &query, &page));
             result = pruned_branch_read(n1, &branch, after_version(&page), &query);
@@ -173,10 +173,10 @@ GUARD(page_that_lies_is_refused)
     };
 
     for (int i = 0; is_case(i, sizeof(cases) / sizeof(*cases)); i++) {
-        struct writer pages[7] = {{0}};
+        struct writer pages[7] = {{}};
         struct page_author floor;
-        struct pruned_branch branch = {0};
-        struct page_item items[END + 4] = {{0}};
+        struct pruned_branch branch = {};
+        struct page_item items[END + 4] = {{}};
         struct query query;
         struct query other = {.kind = QUERY_KEPT};
 
@@ -216,8 +216,8 @@ GUARD(page_that_lies_is_refused)
 /* Each byte of both pages is changed in turn. */
 GUARD(damaged_page_brings_only_true_events)
 {
-    struct pruned_branch branch = {0};
-    struct writer pages[2] = {{0}};
+    struct pruned_branch branch = {};
+    struct writer pages[2] = {{}};
     struct query query;
     size_t refused = 0;
 
@@ -234,7 +234,7 @@ GUARD(damaged_page_brings_only_true_events)
         int result;
 
         pruned_branch_end(n1, &branch);
-        branch = (struct pruned_branch){0};
+        branch = (struct pruned_branch){};
         *byte ^= (uint8_t)(1U << at % 8);
         result = pruned_branch_begin(n1, &branch, &query);
         for (size_t i = 0; i < 2 && result > 0; i++)
@@ -253,8 +253,8 @@ GUARD(damaged_page_brings_only_true_events)
 /* The peer may hold it beside another branch. */
 GUARD(value_of_the_stored_branch_is_no_part_of_a_pruned_one)
 {
-    struct pruned_branch branch = {0};
-    struct writer page = {0};
+    struct pruned_branch branch = {};
+    struct writer page = {};
     struct query query;
 
     prune_branch(2, 0, 0, true);
@@ -312,7 +312,7 @@ GUARD(node_mends_its_fork_before_it_leaves)
         struct peer *peer;
 
         halt(2);
-        put(n1, NULL);
+        put(n1, nullptr);
         author = author_of(n1, why == OTHER_AUTHOR ? n2 : n1);
         peer = peer_of(n1, n2);
         if (why == DIFFERS || why == OTHER_AUTHOR)
@@ -391,5 +391,5 @@ int main(void)
         GUARD_TEST(withdrawn_publication_does_not_take_a_leaving_along),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

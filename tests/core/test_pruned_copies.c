@@ -46,8 +46,8 @@ static void stop(unsigned node)
 {
     gossip_destroy(nodes[node]);
     gossip_store_close(stores[node]);
-    nodes[node] = NULL;
-    stores[node] = NULL;
+    nodes[node] = nullptr;
+    stores[node] = nullptr;
 }
 
 static void start_after(unsigned node, uint64_t after)
@@ -55,7 +55,7 @@ static void start_after(unsigned node, uint64_t after)
     stop(node);
     OK(gossip_sqlite_open(
         paths[node], access(paths[node], F_OK) == 0 ? GOSSIP_SQLITE_OPEN : GOSSIP_SQLITE_CREATE,
-        NULL, 0, &stores[node]));
+        nullptr, 0, &stores[node]));
     OK(gossip_create(&(struct gossip_options){.size = sizeof(struct gossip_options),
                                               .store = stores[node],
                                               .time = gossip_system_time(),
@@ -76,7 +76,7 @@ static void discard(unsigned node)
 
     stop(node);
     if (access(paths[node], F_OK) == 0)
-        OK(gossip_store_remove(paths[node], NULL, 0));
+        OK(gossip_store_remove(paths[node], nullptr, 0));
     snprintf(lock, sizeof(lock), "%s.lock", paths[node]);
     unlink(lock);
 }
@@ -92,15 +92,14 @@ static void put(unsigned node, const char *keys, const char *value)
             &(struct gossip_publication){.size = sizeof(struct gossip_publication),
                                          .key = (char[]){*keys, '\0'},
                                          .data = value,
-                                         .data_size = value == NULL ? 0 : strlen(value),
-                                         .deletes = value == NULL},
+                                         .data_size = value == nullptr ? 0 : strlen(value),
+                                         .deletes = value == nullptr},
             &ticket));
     OK(gossip_run(nodes[node]));
 }
 
-static void print_fault(void *context, const char *fault)
+static void print_fault(void *, const char *fault)
 {
-    (void)context;
     print_error("%s\n", fault);
 }
 
@@ -114,7 +113,7 @@ static const char *values_of(unsigned node)
     int found;
 
     start(node);
-    OK(gossip_verify(nodes[node], print_fault, NULL, NULL));
+    OK(gossip_verify(nodes[node], print_fault, nullptr, nullptr));
     OK(gossip_run(nodes[node]));
     OK(gossip_values_open(nodes[node], &query, &values));
     text[0] = '\0';
@@ -163,7 +162,7 @@ static int read_file(void *context, void *buffer, size_t size)
 
 static int check(void)
 {
-    return gossip_archive_check_floor(read_file, &(size_t){0}, &archive, &carried);
+    return gossip_archive_check_floor(read_file, &(size_t){}, &archive, &carried);
 }
 
 static int finish_export(struct gossip_export *export)
@@ -189,7 +188,7 @@ static void export_of(unsigned node, int64_t author)
 
 static int import_at(unsigned node, bool may_drop)
 {
-    return gossip_import_floor(nodes[node], read_file, &(size_t){0}, may_drop, &archive, &imported,
+    return gossip_import_floor(nodes[node], read_file, &(size_t){}, may_drop, &archive, &imported,
                                &carried);
 }
 
@@ -212,7 +211,7 @@ static void write_history(void)
     carry(ONE, TWO);
     carry(ONE, THREE);
     put(TWO, "a", "2");
-    put(TWO, "x", NULL);
+    put(TWO, "x", nullptr);
     put(TWO, "f", "0");
     carry(TWO, ONE);
     put(ONE, "bcde", "1");
@@ -234,19 +233,18 @@ static void damage(unsigned node, const char *sql)
 
     stop(node);
     assert_int_equal(sqlite3_open(paths[node], &db), SQLITE_OK);
-    assert_int_equal(sqlite3_exec(db, sql, NULL, NULL, NULL), SQLITE_OK);
+    assert_int_equal(sqlite3_exec(db, sql, nullptr, nullptr, nullptr), SQLITE_OK);
     assert_true(sqlite3_changes(db) > 0);
     sqlite3_close(db);
 }
 
 static int salvage(void *path, gossip_record_visit *visit, void *context)
 {
-    return gossip_sqlite_salvage(path, visit, context, &(struct gossip_salvaged){0});
+    return gossip_sqlite_salvage(path, visit, context, &(struct gossip_salvaged){});
 }
 
-static void note_lost(void *context, const char *key)
+static void note_lost(void *, const char *key)
 {
-    (void)context;
     snprintf(lost + strlen(lost), sizeof(lost) - strlen(lost), "%s", key);
 }
 
@@ -263,12 +261,11 @@ static const char *recover_with(gossip_salvage_source *source, unsigned node)
     return values_of(NEW);
 }
 
-static void test_recovery_keeps_floor_and_numbers(void **state)
+static void test_recovery_keeps_floor_and_numbers(void **)
 {
     struct gossip_floor floor = {.size = sizeof(floor)};
     struct gossip_event event;
 
-    (void)state;
     write_pruned();
     assert_string_equal(recover_with(salvage, ONE), ALL);
     assert_true(report.events == 8 && report.kept == 5 && recovered.events == 2);
@@ -279,7 +276,7 @@ static void test_recovery_keeps_floor_and_numbers(void **state)
     assert_int_equal(event.dot.seq, 7);
 }
 
-static void test_damage_that_costs_nothing(void **state)
+static void test_damage_that_costs_nothing(void **)
 {
     static const char *const cases[] = {
         "DELETE FROM entries WHERE space = 3",
@@ -293,7 +290,6 @@ static void test_damage_that_costs_nothing(void **state)
         "DELETE FROM records",
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         write_pruned();
         damage(ONE, cases[i]);
@@ -302,18 +298,16 @@ static void test_damage_that_costs_nothing(void **state)
     }
 }
 
-static void test_links_are_computed_again(void **state)
+static void test_links_are_computed_again(void **)
 {
-    (void)state;
     write_pruned();
     damage(ONE, "DELETE FROM entries WHERE space = 10");
     assert_string_equal(recover_with(salvage, ONE), "b=1 c=1 d=1 e=1 f=1 ");
     assert_string_equal(lost, "a"); /* A pruned delete lies between it and its seal. */
 }
 
-static void test_damaged_value(void **state)
+static void test_damaged_value(void **)
 {
-    (void)state;
     write_pruned();
     damage(ONE, "UPDATE entries SET value = CAST(substr(value, 1, length(value) - 1) || '7' AS "
                 "BLOB) WHERE space = 8 AND substr(key, 1, 1) = x'63'");
@@ -322,16 +316,15 @@ static void test_damaged_value(void **state)
     assert_int_equal(report.lost, 1);
     discard(NEW);
     start(NEW);
-    OK(gossip_recover(nodes[NEW], salvage, paths[ONE], NULL, NULL, &recovered));
+    OK(gossip_recover(nodes[NEW], salvage, paths[ONE], nullptr, nullptr, &recovered));
     assert_true(recovered.found == 7 && recovered.events == 6);
 }
 
 /* The events above a lost floor may exist nowhere else. */
-static void test_lost_author(void **state)
+static void test_lost_author(void **)
 {
     struct writer waiting;
 
-    (void)state;
     write_pruned();
     damage(
         ONE,
@@ -340,7 +333,7 @@ static void test_lost_author(void **state)
     assert_true(report.lost == 5 && report.lost_authors == 2 && recovered.waiting == 2);
     OK(check());
     waiting = file;
-    file = (struct writer){0};
+    file = (struct writer){};
     carry(TWO, NEW);
     free(file.data);
     file = waiting;
@@ -356,18 +349,19 @@ static int show_store(void *context, gossip_record_visit *visit, void *visit_con
     return error != 0 ? error : store->ops->follow(store, 0, visit, visit_context);
 }
 
-static void test_source_without_entries(void **state)
+static void test_source_without_entries(void **)
 {
-    (void)state;
     write_pruned();
     start(NEW);
-    assert_int_equal(gossip_recover(nodes[NEW], show_store, stores[ONE], NULL, NULL, &recovered),
-                     GOSSIP_ERR_PRUNED);
+    assert_int_equal(
+        gossip_recover(nodes[NEW], show_store, stores[ONE], nullptr, nullptr, &recovered),
+        GOSSIP_ERR_PRUNED);
     discard(NEW);
     start(NEW);
     report = (struct gossip_floor_recovery){.size = sizeof(report),
                                             .table = gossip_store_table(stores[ONE])};
-    OK(gossip_recover_floor(nodes[NEW], show_store, stores[ONE], NULL, NULL, &recovered, &report));
+    OK(gossip_recover_floor(nodes[NEW], show_store, stores[ONE], nullptr, nullptr, &recovered,
+                            &report));
     assert_string_equal(values_of(NEW), ALL);
 }
 
@@ -401,9 +395,8 @@ static int salvage_without_index(void *path, gossip_record_visit *visit, void *c
     return salvage(path, filter_record, &(struct filter){visit, context, false});
 }
 
-static void test_replaced_values_stay_away(void **state)
+static void test_replaced_values_stay_away(void **)
 {
-    (void)state;
     write_pruned();
     assert_int_equal(prune(THREE, 0), GOSSIP_KEPT_NOTHING);
     stop(THREE);
@@ -421,21 +414,20 @@ static void test_replaced_values_stay_away(void **state)
 }
 
 /* A flipped bit anywhere costs at most one value, and that is reported. */
-static void test_flipped_bits(void **state)
+static void test_flipped_bits(void **)
 {
-    enum { STRIDE = 211 };
+    constexpr int STRIDE = 211;
     static uint8_t bytes[1 << 18];
     size_t count = 0;
     size_t size;
     FILE *stream;
 
-    (void)state;
     write_history();
     assert_int_equal(prune(ONE, 8), GOSSIP_KEPT_RETAINED);
     assert_int_equal(prune(ONE, 0), GOSSIP_KEPT_NOTHING);
     stop(ONE);
     stream = fopen(paths[ONE], "r+");
-    assert(stream != NULL);
+    assert(stream != nullptr);
     size = fread(bytes, 1, sizeof(bytes), stream);
     for (size_t at = 0; at < size; at++) {
         const char *values;
@@ -448,17 +440,16 @@ static void test_flipped_bits(void **state)
         bytes[at] ^= (uint8_t)(1 << count % 8);
         values = recover_with(salvage, ONE);
         if (report.kept < 5 || report.kept + report.lost != 6 ||
-            strlen(values) != 4 * report.kept || strstr(values, "a=1") != NULL ||
-            strchr(values, 'x') != NULL)
+            strlen(values) != 4 * report.kept || strstr(values, "a=1") != nullptr ||
+            strchr(values, 'x') != nullptr)
             fail_msg("byte %zu: %s", at, values);
     }
     assert_int_equal(pwrite(fileno(stream), bytes, size, 0), size);
     fclose(stream);
 }
 
-static void test_import(void **state)
+static void test_import(void **)
 {
-    (void)state;
     write_pruned();
     start(NEW);
     carry(ONE, NEW);
@@ -472,7 +463,7 @@ static void test_import(void **state)
     assert_false(nodes[TWO]->node->floor.exists);
 
     put(THREE, "z", "3");
-    assert_int_equal(gossip_import(nodes[THREE], read_file, &(size_t){0}, &archive, &imported),
+    assert_int_equal(gossip_import(nodes[THREE], read_file, &(size_t){}, &archive, &imported),
                      GOSSIP_ERR_PRUNED);
     assert_string_equal(values_of(THREE), "a=1 x=1 z=3 ");
     OK(import_at(THREE, true));
@@ -487,9 +478,8 @@ static void test_import(void **state)
 }
 
 /* A run of the archive begins below the floor. */
-static void test_whole_archive_into_pruned_store(void **state)
+static void test_whole_archive_into_pruned_store(void **)
 {
-    (void)state;
     write_pruned();
     put(TWO, "z", "2");
     carry(TWO, ONE);
@@ -497,9 +487,8 @@ static void test_whole_archive_into_pruned_store(void **state)
     assert_string_equal(values_of(ONE), ALL "z=2 ");
 }
 
-static void test_export_of_one_author(void **state)
+static void test_export_of_one_author(void **)
 {
-    (void)state;
     write_pruned();
     export_of(ONE, 0);
     assert_true(carried.events == 5 && carried.kept == 0 && archive.events == 2);
@@ -509,12 +498,11 @@ static void test_export_of_one_author(void **state)
     assert_string_equal(values_of(TWO), ALL);
 }
 
-static void test_export_holds_the_floor(void **state)
+static void test_export_holds_the_floor(void **)
 {
     struct gossip_export *first;
     struct gossip_export *second;
 
-    (void)state;
     write_history();
     OK(gossip_export_open(nodes[ONE], GOSSIP_ALL_AUTHORS, &first));
     OK(gossip_export_open(nodes[ONE], GOSSIP_ALL_AUTHORS, &second));
@@ -525,11 +513,10 @@ static void test_export_holds_the_floor(void **state)
     assert_int_equal(finish_export(second), GOSSIP_ERR_PRUNED);
 }
 
-static void test_large_values_and_an_eviction(void **state)
+static void test_large_values_and_an_eviction(void **)
 {
     static char large[GOSSIP_PAYLOAD_MAX + 1];
 
-    (void)state;
     write_history();
     memset(large, 'L', GOSSIP_PAYLOAD_MAX);
     put(ONE, "yz", large);
@@ -557,7 +544,7 @@ static void forge(unsigned which, bool omits)
     struct archive_reader reader;
     struct archive_writer writer;
     struct archive_block block;
-    struct writer forged = {0};
+    struct writer forged = {};
     size_t offset = 0;
     unsigned count = 0;
 
@@ -583,11 +570,11 @@ static void forge(unsigned which, bool omits)
     file = forged;
 }
 
-static void test_altered_floor(void **state)
+static void test_altered_floor(void **)
 {
-    enum { AUTHORS = 2, BLOCKS = AUTHORS + 5 };
+    constexpr int AUTHORS = 2;
+    constexpr int BLOCKS = AUTHORS + 5;
 
-    (void)state;
     write_pruned();
     for (unsigned i = 0; i < BLOCKS + AUTHORS; i++) {
         export_of(ONE, GOSSIP_ALL_AUTHORS);
@@ -601,13 +588,12 @@ static void test_altered_floor(void **state)
     OK(check());
 }
 
-static void test_backup_while_pruning(void **state)
+static void test_backup_while_pruning(void **)
 {
     static char large[GOSSIP_PAYLOAD_MAX + 1];
     uint64_t keep = 16;
     int result;
 
-    (void)state;
     write_history();
     memset(large, 'L', GOSSIP_PAYLOAD_MAX);
     put(ONE, "yzyzyzyzyz", large);
@@ -629,11 +615,10 @@ static void test_backup_while_pruning(void **state)
 }
 
 /* NEW is ONE, set back unnoticed. It has used a dot again that lies below the floor. */
-static void test_import_buries_no_own_event(void **state)
+static void test_import_buries_no_own_event(void **)
 {
     int result;
 
-    (void)state;
     write_history();
     OK(stores[ONE]->ops->backup_begin(stores[ONE], paths[NEW]));
     do
@@ -651,9 +636,8 @@ static void test_import_buries_no_own_event(void **state)
     assert_string_equal(values_of(NEW), ALL "z=4 ");
 }
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-    (void)state;
     assert_true(scratch_directory("pruned", directory, sizeof(directory)));
     OK(gossip_cluster_create(gossip_system_time(), &cluster));
     for (unsigned i = 0; i < NODES; i++) {
@@ -665,9 +649,8 @@ static int set_up(void **state)
     return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-    (void)state;
     for (unsigned i = 0; i < NODES; i++)
         discard(i);
     for (unsigned i = 0; i < NEW; i++)

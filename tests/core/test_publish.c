@@ -15,7 +15,7 @@
 #include "gossip/base/bytes.h"
 #include "gossip/format/event.h"
 
-enum { AUTHORS = GOSSIP_CONTEXT_ENTRIES_MAX + 600 };
+constexpr int AUTHORS = GOSSIP_CONTEXT_ENTRIES_MAX + 600;
 
 /* An author that exists, with one event, as far as a starting node looks. */
 static void save_author(struct gossip_store *store, uint32_t number)
@@ -97,11 +97,10 @@ static void check_event(struct lone_node *node, uint64_t seq, uint64_t kind, siz
     assert_int_equal(event.size, size);
 }
 
-static void test_more_authors_than_a_frame_names(void **state)
+static void test_more_authors_than_a_frame_names(void **)
 {
     struct lone_node node;
 
-    (void)state;
     start(&node, AUTHORS);
     /* One context event with all that a frame takes; the rest stands in the event itself. */
     assert_int_equal(publish(node.gossip, "x", 1), 2);
@@ -118,13 +117,12 @@ static void test_more_authors_than_a_frame_names(void **state)
 }
 
 /* Entries and payload that do not fit one body together: the entries go first, by themselves. */
-static void test_context_beside_the_largest_payload(void **state)
+static void test_context_beside_the_largest_payload(void **)
 {
-    enum { FEWER = 4000 };
+    constexpr int FEWER = 4000;
     static uint8_t payload[GOSSIP_PAYLOAD_MAX];
     struct lone_node node;
 
-    (void)state;
     start(&node, FEWER);
     assert_int_equal(publish(node.gossip, payload, sizeof(payload)), 2);
     check_event(&node, 1, GOSSIP_EVENT_CONTEXT, FEWER + 1, 0);
@@ -139,5 +137,5 @@ int main(void)
         cmocka_unit_test(test_context_beside_the_largest_payload),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -16,7 +16,7 @@
 static struct wire_part begin_pull(unsigned nodes)
 {
     halt(nodes);
-    put(n2, NULL);
+    put(n2, nullptr);
     lose_mail();
     exchange(n1, n2);
     assert_true(peer_of(n1, n2)->pull.open);
@@ -143,9 +143,9 @@ GUARD(no_trick_holds_an_author_back_for_longer)
         struct peer *peer;
 
         halt(3);
-        put(n3, NULL);
+        put(n3, nullptr);
         carry(n3, n2, MESSAGE_PART);
-        put(n2, NULL);
+        put(n2, nullptr);
         lose_mail();
         exchange(n1, n2);
         peer = peer_of(n1, n2);
@@ -193,7 +193,7 @@ GUARD(new_pulls_win_no_time_for_an_author_that_was_left_out)
         peer->promise.has_failed = why == HAS_FAILED;
         if (why != UNKNOWN && why != JUST_BEGUN)
             memcpy(needs[1].author, author_of(n1, n3)->stored.id, GOSSIP_ID_SIZE);
-        OK(pull_begin(n1, peer->number, needs, 2, NULL, 0));
+        OK(pull_begin(n1, peer->number, needs, 2, nullptr, 0));
         for (uint64_t ms = 0; ms <= (why == JUST_BEGUN ? 100 : trust_ms); ms += 100) {
             struct wire_part part = {.has_request = true,
                                      .request = peer->pull.request,
@@ -209,13 +209,13 @@ GUARD(new_pulls_win_no_time_for_an_author_that_was_left_out)
         if (why == LONG_AGO) {
             peer->pull.open = false;
             pass(n1, STORY_HOUR_MS);
-            OK(pull_begin(n1, peer->number, needs, 2, NULL, 0));
+            OK(pull_begin(n1, peer->number, needs, 2, nullptr, 0));
         }
         send_two_windows(peer, (struct wire_part){.has_request = true,
                                                   .request = peer->pull.request,
                                                   .count = 9,
                                                   .has_introduction = true});
-        OK(pull_begin(n1, peer_of(n1, n3)->number, &needs[1], 1, NULL, 0));
+        OK(pull_begin(n1, peer_of(n1, n3)->number, &needs[1], 1, nullptr, 0));
         assert_int_equal(peer_of(n1, n3)->pull.open, why < JUST_BEGUN);
     }
 }
@@ -259,7 +259,7 @@ GUARD(one_pull_brings_a_bounded_range_of_records)
         peer->read_bytes = 0;
         serve_pull(n1, peer->number,
                    &(struct wire_pull){.request = REQUEST, .records = {zeros, GOSSIP_ID_SIZE}},
-                   &(int){0});
+                   &(int){});
         assert_in_range(peer->records_place, 200,
                         is_large ? GOSSIP_WINDOW_BYTES / size + 2 : RECORDS_FROM_MAX);
         assert_true(peer->read_bytes >= 200 * size);
@@ -330,7 +330,7 @@ GUARD(empty_pull_at_a_gap_hurries_no_exchange)
         struct peer *peer;
 
         halt(2);
-        put(n2, NULL);
+        put(n2, nullptr);
         peer = peer_of(n1, n2);
         memcpy(need.author, n2->authors.ids[n2->self], GOSSIP_ID_SIZE);
         lose_mail();
@@ -340,7 +340,7 @@ GUARD(empty_pull_at_a_gap_hurries_no_exchange)
         }
         peer->exchange = EXCHANGE_NONE;
         for (int i = 0; i < 2; i++)
-            OK(pull_begin(n1, peer->number, &need, 1, NULL, 0));
+            OK(pull_begin(n1, peer->number, &need, 1, nullptr, 0));
         assert_true(peer->pull.open && peer->pull.again);
         OK(pull_note_part(n1, peer->number,
                           &(struct wire_part){.has_request = true, .request = peer->pull.request},
@@ -384,5 +384,5 @@ int main(void)
         GUARD_TEST(run_ends_after_a_batch_with_many_events_of_peers),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

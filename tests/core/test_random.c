@@ -20,14 +20,13 @@ static struct random_source source_of(const uint8_t seed[32])
 }
 
 /* However it is taken in pieces, it is one stream, and it depends on the seed alone. */
-static void test_one_stream(void **state)
+static void test_one_stream(void **)
 {
-    enum { SIZE = 5000 };
+    constexpr int SIZE = 5000;
     static uint8_t whole[SIZE];
     static uint8_t pieces[SIZE];
     struct random_source source = source_of(seed_1);
 
-    (void)state;
     random_bytes(&source, whole, SIZE);
     for (size_t step = 1; step < 1200; step += 37) {
         source = source_of(seed_1);
@@ -43,13 +42,13 @@ static void test_one_stream(void **state)
 }
 
 /* No block comes twice, as it would if the number of the block did not count. */
-static void test_no_block_twice(void **state)
+static void test_no_block_twice(void **)
 {
-    enum { BLOCKS = 64, BLOCK = sizeof(((struct random_source *)NULL)->block) };
+    constexpr int BLOCKS = 64;
+    constexpr int BLOCK = sizeof(((struct random_source *)nullptr)->block);
     static uint8_t blocks[BLOCKS][BLOCK];
     struct random_source source = source_of(seed_1);
 
-    (void)state;
     random_bytes(&source, &blocks[0][0], sizeof(blocks));
     for (size_t i = 0; i < BLOCKS; i++) {
         for (size_t j = 0; j < i; j++)
@@ -60,7 +59,7 @@ static void test_no_block_twice(void **state)
 /* Pearson's chi-square of draws below bound, each of which should be equally frequent. */
 static double chi_square(struct random_source *source, uint64_t bound, size_t draws)
 {
-    size_t counts[100] = {0};
+    size_t counts[100] = {};
     double expected = (double)draws / (double)bound;
     double sum = 0;
 
@@ -79,7 +78,7 @@ static double chi_square(struct random_source *source, uint64_t bound, size_t dr
     return sum;
 }
 
-static void test_uniform(void **state)
+static void test_uniform(void **)
 {
     static const struct {
         uint64_t bound;
@@ -90,7 +89,6 @@ static void test_uniform(void **state)
     };
     struct random_source source = source_of(seed_1);
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         double sum = chi_square(&source, cases[i].bound, 20000);
 
@@ -101,26 +99,24 @@ static void test_uniform(void **state)
 
 /* Where the bound is no power of two but near the greatest number, a plain remainder would give the
  * lower values twice as often. */
-static void test_no_remainder_bias(void **state)
+static void test_no_remainder_bias(void **)
 {
-    enum { DRAWS = 30000 };
+    constexpr int DRAWS = 30000;
     const uint64_t bound = UINT64_C(3) << 62;
     struct random_source source = source_of(seed_1);
-    size_t thirds[3] = {0};
+    size_t thirds[3] = {};
 
-    (void)state;
     for (size_t i = 0; i < DRAWS; i++)
         thirds[random_below(&source, bound) >> 62]++;
     for (size_t i = 0; i < 3; i++)
         assert_in_range(thirds[i], DRAWS / 3 - 400, DRAWS / 3 + 400); /* Five deviations. */
 }
 
-static void test_edges(void **state)
+static void test_edges(void **)
 {
     struct random_source source = source_of(seed_1);
     bool any_high = false;
 
-    (void)state;
     for (int i = 0; i < 100; i++) {
         assert_true(random_below(&source, 1) == 0);
         assert_true(random_below(&source, UINT64_MAX) < UINT64_MAX);
@@ -137,5 +133,5 @@ int main(void)
         cmocka_unit_test(test_edges),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -59,7 +59,7 @@ static int end(void **state)
 /* After a failed save the node is made again from the store. A log that is open goes on. */
 static void test_log_of_a_node_made_again(void **state)
 {
-    enum { EVENTS = 300 };
+    constexpr int EVENTS = 300;
     const struct site *place = *state;
     struct log_tail *newest;
     struct gossip_event event;
@@ -69,7 +69,7 @@ static void test_log_of_a_node_made_again(void **state)
         assert_int_equal(gossip_publish(place->gossip, "x", 1, &ticket), GOSSIP_OK);
     assert_int_equal(gossip_run(place->gossip), GOSSIP_OK);
     assert_int_equal(
-        log_tail_open(place->gossip, GOSSIP_LOG_EVENTS, &(struct log_tail_bounds){0}, &newest),
+        log_tail_open(place->gossip, GOSSIP_LOG_EVENTS, &(struct log_tail_bounds){}, &newest),
         GOSSIP_OK);
     for (uint64_t seq = EVENTS; seq > 0; seq--) {
         assert_int_equal(log_tail_next(newest, &event), 1);
@@ -101,8 +101,8 @@ static void meet(const struct site *place, unsigned first, unsigned last)
 
         crypto->key_pair(seed, key, secret);
         certificate_make(crypto,
-                         &(struct signer){place->cluster->key, NULL, place->cluster->secret}, key,
-                         "somebody", 0, &certificate);
+                         &(struct signer){place->cluster->key, nullptr, place->cluster->secret},
+                         key, "somebody", 0, &certificate);
         block.record = (struct wire_bytes){certificate.bytes, certificate.size};
         assert_int_equal(gossip_node_import(place->gossip->node, &block, &verdict), GOSSIP_OK);
         assert_int_equal(verdict, GOSSIP_DATAGRAM_ACCEPTED);
@@ -132,11 +132,12 @@ static int read_bytes_of(void *context, void *buffer, size_t size)
 /* Certificates that arrive while an archive is written change the places of the others. */
 static void test_archive_of_a_growing_cluster(void **state)
 {
-    enum { AT_FIRST = 300, MORE = 2 };
+    constexpr int AT_FIRST = 300;
+    constexpr int MORE = 2;
     const struct site *place = *state;
     struct gossip_export *export;
     struct gossip_archive archive;
-    struct bytes bytes = {0};
+    struct bytes bytes = {};
     const uint8_t *part;
     unsigned members = AT_FIRST;
     size_t size;
@@ -168,5 +169,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_archive_of_a_growing_cluster, begin, end),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -40,7 +40,7 @@ GUARD(verdict_names_its_rule)
 {
     halt(2);
     assert_int_equal(n1->readiness.reason, SETTLED_ALL_REACHED);
-    put(n2, NULL);
+    put(n2, nullptr);
     lose_mail();
     peer_of(n1, n2)->goal.reached = 0;
     n1->readiness.supply = SUPPLY_SO_FAR;
@@ -59,7 +59,7 @@ GUARD(peer_on_another_branch_counts_as_not_answering)
 
         halt(2);
         peer = peer_of(n1, n2);
-        put(n2, NULL);
+        put(n2, nullptr);
         lose_mail();
         peer->goal.reached = 0;
         pass(n1, STORY_MINUTE_MS);
@@ -81,7 +81,7 @@ GUARD(peer_on_another_branch_counts_as_not_answering)
 GUARD(first_node_stops_serving_at_an_answer_with_more)
 {
     halt(2);
-    put(n2, NULL);
+    put(n2, nullptr);
     lose_mail();
     peer_of(n1, n2)->goal.reached = 0;
     peer_of(n1, n2)->stage = FILL_UNKNOWN;
@@ -98,7 +98,7 @@ GUARD(narrow_peer_is_awaited_although_nothing_comes)
 
         halt(2);
         peer = peer_of(n1, n2);
-        put(n2, NULL);
+        put(n2, nullptr);
         peer->goal.reached = 0;
         for (int i = 0; i < 100; i++) {
             pass(n1, STORY_SECOND_MS);
@@ -144,5 +144,5 @@ int main(void)
         GUARD_TEST(first_node_stops_serving_at_an_answer_with_more),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

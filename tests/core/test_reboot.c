@@ -90,7 +90,7 @@ GUARD(round_begins_when_all_can_answer)
         }
         n1->amnesia.reboot.due_ms = n1->now_ms + (why == PAUSING);
         OK(reboot_time(n1));
-        assert_int_equal(count_sent(n1, NULL, MESSAGE_HASHES_ASK), why == ALL_CAN ? 2 : 0);
+        assert_int_equal(count_sent(n1, nullptr, MESSAGE_HASHES_ASK), why == ALL_CAN ? 2 : 0);
         assert_int_equal(n1->amnesia.reboot.end_ms != 0, why == ALL_CAN);
         assert_true(n1->amnesia.reboot.may_lack_events);
     }
@@ -139,7 +139,7 @@ GUARD(only_a_fresh_answer_without_more_events_vouches)
     enum { SOUND, HAS_MORE, HOLDS_MORE_BACK, OLD_BOX, OTHER_AUTHOR, UNASKED, IS_SURE, CASES };
 
     for (int why = 0; is_case(why, CASES); why++) {
-        uint8_t entries[2 * WIRE_HASHES_ENTRY_SIZE] = {0};
+        uint8_t entries[2 * WIRE_HASHES_ENTRY_SIZE] = {};
         struct wire_hashes hashes = {.have = 1 + (why == HAS_MORE),
                                      .entries = {entries, WIRE_HASHES_ENTRY_SIZE}};
         struct peer *peer;
@@ -178,9 +178,9 @@ GUARD(author_learns_of_its_events_that_are_held_back)
     assert_int_equal(ask.seqs.size, 16);
     assert_int_equal(get_fixed(ask.seqs.data, 8), 1);
     assert_int_equal(get_fixed(ask.seqs.data + 8, 8), 2);
-    put(n3, NULL);
+    put(n3, nullptr);
     carry(n3, n1, MESSAGE_PART);
-    put(n1, NULL);
+    put(n1, nullptr);
     carry(n1, n2, MESSAGE_PART);
     assert_int_equal(n2->held.count, 1);
 
@@ -231,10 +231,9 @@ struct fixed_twin {
     struct twin_range range;
 };
 
-static bool read_fixed_twin(struct twin *base, const struct gossip_author_record *author,
+static bool read_fixed_twin(struct twin *base, const struct gossip_author_record *,
                             struct twin_range *ret_range)
 {
-    (void)author;
     *ret_range = ((struct fixed_twin *)base)->range;
     return ((struct fixed_twin *)base)->is_there;
 }
@@ -282,7 +281,7 @@ GUARD(one_new_epoch_ends_the_doubt)
     halt(2);
     begin_doubt();
     before = n1->self;
-    OK(try_publish(n1, NULL, 1));
+    OK(try_publish(n1, nullptr, 1));
     assert_int_not_equal(n1->self, before);
     assert_false(epoch_is_due(n1));
 }
@@ -362,5 +361,5 @@ int main(void)
         GUARD_TEST(node_was_away_after_half_the_limit),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

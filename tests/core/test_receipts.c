@@ -13,7 +13,7 @@ GUARD(node_that_is_out_asks_for_no_receipts)
 {
     for (int is_out = 0; is_case(is_out, 2); is_out++) {
         halt(2);
-        put(n1, NULL);
+        put(n1, nullptr);
         lose_mail();
         if (is_out)
             give_removal(n1, by_cluster(), n1->identity->key);
@@ -39,7 +39,7 @@ GUARD(claim_without_a_hash_counts_only_without_room)
     };
 
     for (int why = 0; is_case(why, CASES); why++) {
-        uint8_t bytes[128] = {0};
+        uint8_t bytes[128] = {};
         struct writer receipt = {bytes, sizeof(bytes), GOSSIP_NONCE_SIZE + 2 + 8, false};
         const struct author *author;
         struct peer *peer;
@@ -68,7 +68,7 @@ GUARD(guess_of_a_neighbour_makes_no_member_too_old)
     for (int is_guess = 0; is_case(is_guess, 2); is_guess++) {
         halt(2);
         OK(holdings_note_report(peer_of(n1, n2), GOSSIP_VERSION_NUMBER(0, is_guess ? 1 : 12, 0),
-                                NULL, false));
+                                nullptr, false));
         assert_int_equal(holdings_is_too_old(peer_of(n1, n2)), !is_guess);
     }
 }
@@ -76,14 +76,14 @@ GUARD(guess_of_a_neighbour_makes_no_member_too_old)
 GUARD(only_the_right_hash_confirms_an_own_event)
 {
     static const uint8_t nonce[GOSSIP_NONCE_SIZE];
-    uint8_t head[GOSSIP_SHORT_HASH_SIZE] = {0};
+    uint8_t head[GOSSIP_SHORT_HASH_SIZE] = {};
     uint8_t hash[GOSSIP_HASH_SIZE];
     struct digest_entry entry = {.have = 2, .head = head};
     struct author *own;
     struct peer *peer;
 
     halt(3);
-    put(n1, NULL);
+    put(n1, nullptr);
     own = author_of(n1, n1);
     peer = peer_of(n1, n2);
     entry.id = own->stored.id;
@@ -106,7 +106,7 @@ GUARD(only_the_right_hash_confirms_an_own_event)
     digest_head(n1->crypto, nonce, own, head);
     OK(holdings_note(n1, peer, nonce, &entry));
     assert_int_equal(own->in_run.confirmed, 2);
-    put(n1, NULL);
+    put(n1, nullptr);
     OK(holdings_note_all(n1, peer));
     assert_int_equal(own->in_run.confirmed, 3);
     entry.have = 1;
@@ -136,7 +136,7 @@ GUARD(member_is_overtaken_only_by_a_forced_floor)
         struct peer *peer;
 
         halt(2);
-        put(n1, NULL);
+        put(n1, nullptr);
         prune_all_but(n1, 0);
         peer = why == IS_UNKNOWN ? member_of(n1, add_member(n1, 1, 0)) : peer_of(n1, n2);
         n1->floor.marks.is_forced = why != NOT_FORCED;
@@ -159,7 +159,7 @@ GUARD(another_file_tells_another_revision)
         halt(2);
         before = peer_of(n1, n2)->holdings.revision;
         n2->amnesia.fingerprint[0] ^= (uint8_t)is_copy;
-        put(n1, NULL);
+        put(n1, nullptr);
         lose_mail();
         receipts_hurry(n1);
         OK(receipts_follow(n1));
@@ -175,7 +175,7 @@ GUARD(polls_ask_far_members_once_for_each_delivery)
 {
     halt_far();
     for (int delivery = 0; is_case(delivery, 2); delivery++) {
-        put(n1, NULL);
+        put(n1, nullptr);
         for (int poll = 0; poll < 2; poll++) {
             n1->pace.is_remote = true;
             n1->receipts.due_ms = 0; /* The last questions are answered. */
@@ -197,5 +197,5 @@ int main(void)
         GUARD_TEST(member_is_overtaken_only_by_a_forced_floor),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -12,7 +12,8 @@
 #include "tests/support/allocation.h"
 #include "tests/support/property.h"
 
-enum { RECORDS = 70, RECORD_SIZE = 40 };
+constexpr int RECORDS = 70;
+constexpr int RECORD_SIZE = 40;
 
 static const struct gossip_crypto *crypto;
 
@@ -57,7 +58,7 @@ static void naive_hash(const bool *in, uint8_t ret_hash[GOSSIP_HASH_SIZE])
 {
     uint8_t joined[sizeof(GOSSIP_DOMAIN_RECORDS) + RECORDS * GOSSIP_HASH_SIZE];
     size_t size = sizeof(GOSSIP_DOMAIN_RECORDS);
-    uint8_t last[GOSSIP_HASH_SIZE] = {0};
+    uint8_t last[GOSSIP_HASH_SIZE] = {};
     uint8_t ids[RECORDS][GOSSIP_HASH_SIZE];
     size_t count = 0;
 
@@ -92,14 +93,13 @@ static void naive_hash(const bool *in, uint8_t ret_hash[GOSSIP_HASH_SIZE])
 
 /* Whatever the order, the set and its hash are the same; and an allocation that fails is no more
  * than a delay. */
-static void test_any_order(void **state)
+static void test_any_order(void **)
 {
     uint64_t seed = random_start();
 
-    (void)state;
     for (int round = 0; round < 30; round++) {
-        struct records records = {0};
-        bool in[RECORDS] = {0};
+        struct records records = {};
+        bool in[RECORDS] = {};
         uint8_t hash[GOSSIP_HASH_SIZE];
         uint8_t expected[GOSSIP_HASH_SIZE];
         size_t failures = 0;
@@ -110,7 +110,7 @@ static void test_any_order(void **state)
         assert_memory_equal(hash, expected, sizeof(hash));
         while (records.count < RECORDS) {
             unsigned number = (unsigned)random_below(&seed, RECORDS);
-            const struct signed_record *record = NULL;
+            const struct signed_record *record = nullptr;
             uint8_t bytes[RECORD_SIZE];
             uint8_t id[GOSSIP_HASH_SIZE];
             size_t count = records.count;
@@ -120,8 +120,8 @@ static void test_any_order(void **state)
             record_of(number, type_of(number), bytes);
             record_id(crypto, bytes, sizeof(bytes), id);
             record = records_find(&records, id);
-            assert_int_equal(record != NULL, in[number]);
-            if (record != NULL) {
+            assert_int_equal(record != nullptr, in[number]);
+            if (record != nullptr) {
                 assert_memory_equal(record->id, id, sizeof(id));
                 assert_ptr_equal(records.items[records_place(&records, id)], record);
                 continue;
@@ -159,13 +159,12 @@ static void test_any_order(void **state)
 }
 
 /* Places of ids that are not there: before all, between, after all. */
-static void test_places(void **state)
+static void test_places(void **)
 {
-    static const uint8_t lowest[GOSSIP_ID_SIZE] = {0};
+    static const uint8_t lowest[GOSSIP_ID_SIZE] = {};
     uint8_t highest[GOSSIP_ID_SIZE];
-    struct records records = {0};
+    struct records records = {};
 
-    (void)state;
     memset(highest, 0xff, sizeof(highest));
     assert_int_equal(records_place(&records, lowest), 0);
     assert_null(records_find(&records, lowest));
@@ -192,15 +191,14 @@ static void test_places(void **state)
 }
 
 /* A proof is kept, and does not count: which of several a node holds is not state. */
-static void test_proofs_do_not_count(void **state)
+static void test_proofs_do_not_count(void **)
 {
-    struct records records = {0};
+    struct records records = {};
     const struct signed_record *record;
     uint8_t before[GOSSIP_HASH_SIZE];
     uint8_t after[GOSSIP_HASH_SIZE];
     uint8_t bytes[RECORD_SIZE];
 
-    (void)state;
     record_of(1, GOSSIP_SIGNED_CERTIFICATE, bytes);
     assert_int_equal(records_add(&records, crypto, bytes, sizeof(bytes), &record), GOSSIP_OK);
     records_hash(&records, crypto);
@@ -227,5 +225,5 @@ int main(void)
     };
 
     crypto = gossip_crypto_sodium();
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

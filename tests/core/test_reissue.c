@@ -41,20 +41,20 @@ GUARD(events_of_all_branches_wait_in_the_order_of_their_stamps)
     assert_int_equal(n1->reissue.waiting[1].hlc, n1->hlc);
 
     /* Each peer must learn of the cut itself before its branch is complete. */
-    reissue_knows_all(n1, 1, &(struct digest_path){0});
+    reissue_knows_all(n1, 1, &(struct digest_path){});
     assert_int_equal(n1->reissue.fetches[0].known, 0);
 }
 
 GUARD(own_value_behind_a_cut_that_came_with_a_floor_is_written_again)
 {
-    struct kept_event kept = {0};
+    struct kept_event kept = {};
     struct floor_commit taken;
     struct place place;
 
     halt(2);
     put(n1, "a");
     prune_all_but(n1, 0);
-    assert_int_equal(kept_next(kept_of(n1), NULL, &kept), 1);
+    assert_int_equal(kept_next(kept_of(n1), nullptr, &kept), 1);
     kept.excerpt.seq = 4;
     place_make("a", kept.excerpt.author, kept.excerpt.seq, &place);
     floor_commit_begin(n1, kept_of(n1), &taken);
@@ -64,7 +64,7 @@ GUARD(own_value_behind_a_cut_that_came_with_a_floor_is_written_again)
     floor_commit_clear(&taken);
     kept_event_clear(&kept);
 
-    put(n1, NULL);
+    put(n1, nullptr);
     prove_fork(n1, n1, 3);
     OK(stored_branches_search(n1));
     assert_int_equal(n1->reissue.waiting_count, 2);
@@ -78,7 +78,7 @@ GUARD(copy_of_a_pruned_value_replaces_nothing_of_others)
     put(n1, "a");
     put(n2, "a");
     carry(n2, n1, MESSAGE_PART);
-    put(n1, NULL);
+    put(n1, nullptr);
     prune_all_but(n1, 0);
     prove_fork(n1, n1, 2);
     peer_of(n1, n2)->shown = SHOWN_ALL;
@@ -179,21 +179,21 @@ GUARD(lists_show_what_a_peer_has_more)
 
     halt(2);
     peer = peer_of(n1, n2);
-    put(n2, NULL);
+    put(n2, nullptr);
     assert_int_equal(peer->shown, SHOWN_ALL);
     issued_look_again(n1);
     assert_int_equal(peer->shown, SHOWN_NOTHING);
     exchange(n1, n2);
     assert_int_equal(peer->shown, SHOWN_OWN);
     carry(n2, n1, MESSAGE_PART);
-    put(n1, NULL);
+    put(n1, nullptr);
     exchange(n1, n2);
     assert_int_equal(peer->shown, SHOWN_ALL);
 
     /* An author that is not known here may be one of ours. */
     issued_look_again(n1);
     n2->amnesia.evidence = GOSSIP_EVIDENCE_SIDE;
-    put(n2, NULL);
+    put(n2, nullptr);
     exchange(n1, n2);
     assert_int_equal(peer->shown, SHOWN_NOTHING);
     peer->shown = SHOWN_ALL;
@@ -302,7 +302,7 @@ GUARD(each_event_behind_an_own_cut_waits_once)
     put(n1, "a");
     OK(try_publish(n1, &(struct publish_terms){.key = "b", .ttl_ms = 5}, 1));
     erase(n1, "c");
-    put(n1, NULL);
+    put(n1, nullptr);
     put(n2, "d");
     carry(n2, n1, MESSAGE_PART);
     prune_all_but(n1, 3);
@@ -383,7 +383,7 @@ GUARD(set_back_node_keeps_its_key_until_it_has_caught_up)
         peer_of(n1, n2)->absence.was_in_step = false;
         if (why != NOT_SET_BACK)
             OK(epoch_note_evidence(n1, GOSSIP_EVIDENCE_BOOT));
-        put(n1, NULL);
+        put(n1, nullptr);
         author_note_confirmed(author_of(n1, n1), author_of(n1, n1)->stored.have);
         commit(n1);
         if (why != NOT_SET_BACK)
@@ -404,11 +404,11 @@ GUARD(set_back_node_keeps_its_key_until_it_has_caught_up)
 GUARD(held_events_go_when_their_source_is_absent)
 {
     halt(3);
-    put(n3, NULL);
+    put(n3, nullptr);
     carry(n3, n2, ANY_KIND);
     commit(n2);
     lose_mail();
-    put(n2, NULL);
+    put(n2, nullptr);
     carry(n2, n1, ANY_KIND);
     for (int second = 0; second < 120; second++) {
         if (second == 60) {
@@ -457,7 +457,8 @@ GUARD(copy_takes_the_id_only_of_a_former_key)
             assert_int_equal(give_certificate(n1, &certificate), GOSSIP_DATAGRAM_ACCEPTED);
         if (why != STILL_IN)
             assert_int_equal(give_removal(n1, signer, key), GOSSIP_DATAGRAM_ACCEPTED);
-        assert_int_equal(strcmp(notes_of_copy(NULL).id, notes_of_copy(key).id) != 0, why == FORMER);
+        assert_int_equal(strcmp(notes_of_copy(nullptr).id, notes_of_copy(key).id) != 0,
+                         why == FORMER);
     }
 }
 
@@ -481,9 +482,9 @@ static uint64_t mend(uint32_t author)
 
 GUARD(long_branch_is_mended_in_short_turns_at_linear_cost)
 {
-    enum { COUNT = 5 * REISSUES_MAX };
-    struct gossip_pruned pruned = {0};
-    struct siblings siblings = {0};
+    constexpr int COUNT = 5 * REISSUES_MAX;
+    struct gossip_pruned pruned = {};
+    struct siblings siblings = {};
     uint32_t author;
 
     halt(2);
@@ -503,7 +504,7 @@ GUARD(long_branch_is_mended_in_short_turns_at_linear_cost)
     /* A start searches again. Pruning would move copies past that search, so it waits. */
     issued_look_again(n1);
     commit(n1);
-    OK(prune_slice(n1, &(struct gossip_retention){0}, 0, n1->wall_ms, &pruned));
+    OK(prune_slice(n1, &(struct gossip_retention){}, 0, n1->wall_ms, &pruned));
     assert_int_equal(pruned.kept, GOSSIP_KEPT_BUSY);
     assert_in_range(mend(author), 1, 4500);
     assert_int_equal(n1->stats.reissued, COUNT);
@@ -511,7 +512,7 @@ GUARD(long_branch_is_mended_in_short_turns_at_linear_cost)
 
 GUARD(lower_cut_during_a_search_loses_and_doubles_nothing)
 {
-    enum { COUNT = REISSUES_MAX + 500 };
+    constexpr int COUNT = REISSUES_MAX + 500;
 
     /* In the middle of the first search, and behind its bookmark. */
     for (int is_late = 0; is_case(is_late, 2); is_late++) {
@@ -552,5 +553,5 @@ int main(void)
         GUARD_TEST(lower_cut_during_a_search_loses_and_doubles_nothing),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -6,11 +6,11 @@
 static void hold_event(void)
 {
     halt(3);
-    put(n3, NULL);
+    put(n3, nullptr);
     carry(n3, n2, MESSAGE_PART);
     commit(n2);
     lose_mail();
-    put(n2, NULL);
+    put(n2, nullptr);
     assert_int_equal(carry(n2, n1, MESSAGE_PART), GOSSIP_DATAGRAM_ACCEPTED);
     lose_mail();
 }
@@ -30,7 +30,7 @@ GUARD(sender_is_asked_after_some_milliseconds)
 {
     hold_event();
     OK(repair_time(n1));
-    assert_int_equal(count_sent(n1, NULL, MESSAGE_PULL), 0);
+    assert_int_equal(count_sent(n1, nullptr, MESSAGE_PULL), 0);
     assert_in_range(repair(), 1, 100);
     assert_int_equal(count_sent(n1, n2, MESSAGE_PULL), 1);
     assert_int_equal(count_sent(n1, n3, MESSAGE_PULL), 0);
@@ -51,5 +51,5 @@ int main(void)
         GUARD_TEST(pause_doubles_up_to_a_bound),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

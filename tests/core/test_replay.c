@@ -9,13 +9,12 @@
 
 #include "tests/support/property.h"
 
-enum { WINDOW = GOSSIP_REPLAY_WINDOW };
+constexpr int WINDOW = GOSSIP_REPLAY_WINDOW;
 
-static void test_one_after_another(void **state)
+static void test_one_after_another(void **)
 {
     struct replay_window window;
 
-    (void)state;
     replay_reset(&window, 0);
     assert_false(replay_is_new(&window, 0)); /* Counters start at 1. */
     for (uint64_t counter = 1; counter <= 3 * WINDOW; counter++) {
@@ -27,11 +26,10 @@ static void test_one_after_another(void **state)
     }
 }
 
-static void test_edges(void **state)
+static void test_edges(void **)
 {
     struct replay_window window;
 
-    (void)state;
     replay_reset(&window, 0);
     replay_mark(&window, 5000);
     assert_true(replay_is_new(&window, 5000 - WINDOW + 1));
@@ -48,11 +46,10 @@ static void test_edges(void **state)
     assert_true(replay_is_new(&window, 5001 + WINDOW));
 }
 
-static void test_floor(void **state)
+static void test_floor(void **)
 {
     struct replay_window window;
 
-    (void)state;
     replay_reset(&window, 700);
     for (uint64_t counter = 0; counter <= 700; counter++)
         assert_false(replay_is_new(&window, counter));
@@ -67,11 +64,10 @@ static void test_floor(void **state)
     assert_false(replay_is_new(&window, 3));
 }
 
-static void test_greatest_counters(void **state)
+static void test_greatest_counters(void **)
 {
     struct replay_window window;
 
-    (void)state;
     replay_reset(&window, 0);
     replay_mark(&window, UINT64_MAX - 1);
     assert_true(replay_is_new(&window, UINT64_MAX));
@@ -89,13 +85,13 @@ static void test_greatest_counters(void **state)
 }
 
 /* Against a set that remembers everything. */
-static void test_as_a_set(void **state)
+static void test_as_a_set(void **)
 {
-    enum { COUNTERS = 20000, STEPS = 30000 };
+    constexpr int COUNTERS = 20000;
+    constexpr int STEPS = 30000;
     static bool seen[COUNTERS];
     uint64_t seed = random_start();
 
-    (void)state;
     for (int round = 0; round < 10; round++) {
         struct replay_window window;
         uint64_t floor = random_below(&seed, 2000);
@@ -138,5 +134,5 @@ int main(void)
         cmocka_unit_test(test_as_a_set),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -12,12 +12,10 @@
 #include "tests/support/allocation.h"
 #include "tests/support/property.h"
 
-enum {
-    AUTHORS = 5,
-    FIRSTS = 90, /* Different runs of an author: more in all than may be held. */
-    SIZE_MAX_SMALL = 90,
-    SOURCES = 3,
-};
+constexpr int AUTHORS = 5;
+constexpr int FIRSTS = 90; /* Different runs of an author: more in all than may be held. */
+constexpr int SIZE_MAX_SMALL = 90;
+constexpr int SOURCES = 3;
 
 /* A run as a map of bytes. */
 struct model_run {
@@ -90,17 +88,17 @@ static enum runs_outcome model_take(struct model *model, size_t author,
     } else {
         run.arrived = calloc(1, part->size);
         run.data = calloc(1, part->size);
-        assert_true(run.arrived != NULL && run.data != NULL);
+        assert_true(run.arrived != nullptr && run.data != nullptr);
     }
     for (size_t i = 0; i < part->data.size; i++)
         is_new = is_new || run.arrived[part->offset + i] == 0;
-    is_new = is_new || (part->seal != NULL && !run.has_seal) ||
+    is_new = is_new || (part->seal != nullptr && !run.has_seal) ||
              (part->has_introduction && !run.has_introduction);
     if (!is_new)
         return RUNS_DUPLICATE;
     memset(run.arrived + part->offset, 1, part->data.size);
     memcpy(run.data + part->offset, part->data.data, part->data.size);
-    run.has_seal = run.has_seal || part->seal != NULL;
+    run.has_seal = run.has_seal || part->seal != nullptr;
     run.has_introduction = run.has_introduction || part->has_introduction;
     run.touched_ms = now_ms;
     if (index == model->count)
@@ -118,7 +116,7 @@ static size_t model_trim(struct model *model)
     size_t dropped = 0;
 
     while (model->count > GOSSIP_RUNS_HELD) {
-        size_t held[SOURCES] = {0};
+        size_t held[SOURCES] = {};
         size_t greatest = SOURCES;
         size_t oldest = 0;
 
@@ -185,7 +183,7 @@ static void check_run(const struct run *run, const struct model_run *model)
 
         assert_int_equal(run_gaps(run, few, 1), count);
         assert_int_equal(few[0].offset, gaps[0].offset);
-        assert_int_equal(run_gaps(run, NULL, 0), count);
+        assert_int_equal(run_gaps(run, nullptr, 0), count);
     }
 }
 
@@ -195,7 +193,7 @@ static void check_bounds(const struct runs *runs)
     size_t count = 0;
     size_t bytes = 0;
 
-    for (const struct run *run = runs->first; run != NULL; run = run->next) {
+    for (const struct run *run = runs->first; run != nullptr; run = run->next) {
         count++;
         bytes += sizeof(*run) + run->capacity + run->piece_capacity * sizeof(*run->pieces);
         assert_true(run->capacity <= run->size);
@@ -225,7 +223,7 @@ static void check_all(const struct runs *runs, const struct model *model)
 
 static bool model_is_whole(const struct model_run *run)
 {
-    return memchr(run->arrived, 0, run->size) == NULL;
+    return memchr(run->arrived, 0, run->size) == nullptr;
 }
 
 /* When the last part of any run with this beginning came. */
@@ -245,7 +243,7 @@ static void check_at(const struct runs *runs, const struct model *model, size_t 
 {
     const struct run *found = runs_at(runs, ids[author], seq, source);
     const struct run *whole = runs_whole_at(runs, ids[author], seq);
-    const struct model_run *expected = NULL;
+    const struct model_run *expected = nullptr;
     bool any_whole = false;
 
     for (size_t i = 0; i < model->count; i++) {
@@ -254,18 +252,18 @@ static void check_at(const struct runs *runs, const struct model *model, size_t 
         if (run->author != author || run->last < seq)
             continue;
         any_whole = any_whole || (run->first <= seq && model_is_whole(run));
-        if (run->source == source && (expected == NULL || run->first < expected->first))
+        if (run->source == source && (expected == nullptr || run->first < expected->first))
             expected = run;
     }
-    assert_int_equal(found == NULL, expected == NULL);
-    if (found != NULL) {
+    assert_int_equal(found == nullptr, expected == nullptr);
+    if (found != nullptr) {
         assert_true(found->first == expected->first);
         assert_true(found->last >= seq);
         assert_int_equal(found->source, source);
         assert_memory_equal(found->author, ids[author], GOSSIP_ID_SIZE);
     }
-    assert_int_equal(whole != NULL, any_whole);
-    if (whole != NULL) {
+    assert_int_equal(whole != nullptr, any_whole);
+    if (whole != nullptr) {
         assert_true(run_is_whole(whole));
         assert_true(whole->first <= seq && whole->last >= seq);
         assert_memory_equal(whole->author, ids[author], GOSSIP_ID_SIZE);
@@ -306,23 +304,22 @@ static struct wire_run_part random_part(uint64_t *seed, size_t *ret_author, uint
     return part;
 }
 
-static void test_as_a_map_of_bytes(void **state)
+static void test_as_a_map_of_bytes(void **)
 {
-    enum { STEPS = 60000 };
+    constexpr int STEPS = 60000;
     static struct model model;
     uint64_t seed = random_start();
-    struct runs runs = {0};
-    size_t outcomes[RUNS_NO_MEMORY + 1] = {0};
+    struct runs runs = {};
+    size_t outcomes[RUNS_NO_MEMORY + 1] = {};
     size_t dropped_in_all = 0;
 
-    (void)state;
     for (uint64_t step = 0; step < STEPS; step++) {
         uint8_t data[SIZE_MAX_SMALL];
         size_t author;
         struct wire_run_part part = random_part(&seed, &author, data);
         uint32_t source = (uint32_t)random_below(&seed, SOURCES);
         bool may_fail = random_below(&seed, 10) == 0;
-        struct run *run = NULL;
+        struct run *run = nullptr;
         size_t dropped = 77;
         enum runs_outcome outcome;
 
@@ -397,25 +394,26 @@ static struct wire_run_part part_of(size_t author, uint64_t first, uint32_t size
         .last = first,
         .size = size,
         .offset = offset,
-        .previous = offset == 0 ? previous : NULL,
+        .previous = offset == 0 ? previous : nullptr,
         .data = {data, data_size},
-        .seal = offset + data_size == size ? seal : NULL,
+        .seal = offset + data_size == size ? seal : nullptr,
     };
 }
 
 /* Long runs, so that it is their bytes that do not fit. What goes is what was touched longest
  * ago, and no more than must. */
-static void test_bytes_are_bounded(void **state)
+static void test_bytes_are_bounded(void **)
 {
-    enum { PART = 50000, RUNS = 40, STEPS = 3000 };
+    constexpr int PART = 50000;
+    constexpr int RUNS = 40;
+    constexpr int STEPS = 3000;
     static uint8_t data[PART];
     uint64_t seed = random_start();
-    struct runs runs = {0};
+    struct runs runs = {};
     uint64_t order[RUNS]; /* Firsts of runs held, the one touched last first. */
     size_t count = 0;
     size_t dropped_in_all = 0;
 
-    (void)state;
     for (uint64_t step = 0; step < STEPS; step++) {
         uint64_t first = 1 + random_below(&seed, RUNS);
         uint32_t size = first == 1 ? GOSSIP_RUN_SIZE_MAX : 300000 + (uint32_t)first * 10000;
@@ -463,12 +461,11 @@ static size_t take_most(struct runs *runs, uint32_t source, size_t author, uint6
 
 /* Peer 1 holds the most, and its oldest run is the one that is needed first. Peer 0 got further
  * with that run, but has stopped. */
-static void test_the_leading_run_is_spared(void **state)
+static void test_the_leading_run_is_spared(void **)
 {
-    struct runs runs = {0};
+    struct runs runs = {};
     size_t dropped = 0;
 
-    (void)state;
     take_most(&runs, 0, 0, 1, 1, 0);
     take_most(&runs, 1, 0, 1, 100, 30000);
     for (uint64_t i = 1; i < 12; i++)
@@ -481,11 +478,10 @@ static void test_the_leading_run_is_spared(void **state)
 
 /* Of the runs that can be used next, that of author 1 is furthest. It stays although later runs of
  * author 0 are further still, and also while it waits as long as a repair can. */
-static void test_the_lead_among_authors(void **state)
+static void test_the_lead_among_authors(void **)
 {
-    (void)state;
     for (uint64_t pause_ms = 0; pause_ms <= 16000; pause_ms += 16000) {
-        struct runs runs = {0};
+        struct runs runs = {};
         const struct run *spared;
         size_t dropped = 0;
 
@@ -496,22 +492,22 @@ static void test_the_lead_among_authors(void **state)
         assert_true(dropped > 0);
         check_bounds(&runs);
         spared = runs_at(&runs, ids[1], 1, 1);
-        assert_true(spared != NULL && spared->first == 1);
+        assert_true(spared != nullptr && spared->first == 1);
         runs_clear(&runs);
     }
 }
 
 /* The longest run alone fits, in parts smaller than any honest peer sends, every second one first.
  */
-static void test_the_longest_run(void **state)
+static void test_the_longest_run(void **)
 {
-    enum { PART = 520, PARTS = (GOSSIP_RUN_SIZE_MAX + PART - 1) / PART };
+    constexpr int PART = 520;
+    constexpr int PARTS = (GOSSIP_RUN_SIZE_MAX + PART - 1) / PART;
     static uint8_t stream[GOSSIP_RUN_SIZE_MAX];
-    struct runs runs = {0};
-    struct run *run = NULL;
+    struct runs runs = {};
+    struct run *run = nullptr;
     size_t dropped;
 
-    (void)state;
     for (size_t i = 0; i < sizeof(stream); i++)
         stream[i] = (uint8_t)(i * 31 >> 3);
     for (uint32_t i = 0; i < PARTS; i++) {
@@ -521,7 +517,7 @@ static void test_the_longest_run(void **state)
         struct wire_run_part part =
             part_of(0, 1, GOSSIP_RUN_SIZE_MAX, offset, stream + offset, size);
 
-        assert_true(run == NULL || !run_is_whole(run));
+        assert_true(run == nullptr || !run_is_whole(run));
         assert_int_equal(runs_take(&runs, &part, 0, i, &run, &dropped), RUNS_NEW);
         assert_int_equal(dropped, 0);
     }
@@ -532,14 +528,15 @@ static void test_the_longest_run(void **state)
 }
 
 /* However much one peer brings, what another has brought stays: whichever bound is broken. */
-static void test_who_gives_way(void **state)
+static void test_who_gives_way(void **)
 {
-    enum { HONEST = 10, LIAR = 1000, PART = 400000 };
+    constexpr int HONEST = 10;
+    constexpr int LIAR = 1000;
+    constexpr int PART = 400000;
     static uint8_t data[PART];
 
-    (void)state;
     for (int large = 0; large < 2; large++) {
-        struct runs runs = {0};
+        struct runs runs = {};
         struct run *run;
         size_t dropped;
         size_t dropped_in_all = 0;
@@ -569,15 +566,14 @@ static void test_who_gives_way(void **state)
 }
 
 /* A run in crumbs costs more to keep track of than it brings, so there is an end to them. */
-static void test_crumbs(void **state)
+static void test_crumbs(void **)
 {
     static const uint8_t crumb[1] = {1};
-    struct runs runs = {0};
+    struct runs runs = {};
     struct run *run;
     size_t dropped;
     struct wire_run_part part;
 
-    (void)state;
     for (uint32_t i = 0; i < RUN_PIECES_MAX; i++) {
         part = part_of(0, 1, GOSSIP_RUN_SIZE_MAX, 2 * i, crumb, 1);
         assert_int_equal(runs_take(&runs, &part, 0, 0, &run, &dropped), RUNS_NEW);
@@ -613,5 +609,5 @@ int main(void)
 
     for (size_t i = 0; i < AUTHORS; i++)
         ids[i][15] = (uint8_t)i;
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

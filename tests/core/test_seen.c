@@ -26,7 +26,7 @@ GUARD(only_deletes_and_leaving_use_the_reserve)
         n1->space.is_at_limit = why == AT_LIMIT;
         n1->space.is_read_only = why != AT_LIMIT;
         n1->space.has_reserve = why == ONLY_RESERVE;
-        assert_int_equal(try_publish(n1, NULL, 1), GOSSIP_ERR_FULL);
+        assert_int_equal(try_publish(n1, nullptr, 1), GOSSIP_ERR_FULL);
         assert_int_equal(try_publish(n1, &(struct publish_terms){.key = "a"}, 1), GOSSIP_ERR_FULL);
         assert_int_equal(try_publish(n1, &(struct publish_terms){.key = "a", .deletes = true}, 0),
                          expected);
@@ -111,7 +111,7 @@ GUARD(only_a_sound_time_on_a_key_expires)
     for (int why = 0; is_case(why, CASES); why++) {
         halt(1);
         OK(publish_fields(
-            n1, &(struct publication_fields){.key = why == NO_KEY ? NULL : "a",
+            n1, &(struct publication_fields){.key = why == NO_KEY ? nullptr : "a",
                                              .payload = n1->records.hash,
                                              .ttl_ms = GOSSIP_TTL_MAX_MS + (why == TOO_LONG)}));
         assert_int_equal(n1->deliveries.last_ttl != 0, why == SOUND);
@@ -159,5 +159,5 @@ int main(void)
         GUARD_TEST(writer_that_fails_over_replaces_only_what_it_has_seen),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

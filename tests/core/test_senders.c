@@ -10,12 +10,11 @@ static struct peer first, second;
 static struct peer *items[] = {&first, &second};
 static const struct peers peers = {.items = items};
 
-static void test_only_noted_deliveries_have_a_sender(void **state)
+static void test_only_noted_deliveries_have_a_sender(void **)
 {
-    struct senders senders = {0};
+    struct senders senders = {};
     bool is_pulled = false;
 
-    (void)state;
     senders_note(&senders, 2, 0, false);
     senders_note(&senders, 4, 0, false);
     senders_note(&senders, 5, 1, false);
@@ -33,13 +32,12 @@ static void test_only_noted_deliveries_have_a_sender(void **state)
     assert_true(senders_find(&senders, &peers, 7, &is_pulled) && !is_pulled);
 }
 
-static void test_only_changes_of_sender_take_room(void **state)
+static void test_only_changes_of_sender_take_room(void **)
 {
-    struct senders senders = {0};
+    struct senders senders = {};
     bool is_pulled = false;
     uint64_t delivery = 0;
 
-    (void)state;
     for (uint32_t i = 0; i < 2 * SENDERS_KEPT; i++)
         senders_note(&senders, ++delivery, 0, false);
     for (uint32_t i = 1; i < SENDERS_KEPT; i++)
@@ -57,5 +55,5 @@ int main(void)
         cmocka_unit_test(test_only_changes_of_sender_take_room),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

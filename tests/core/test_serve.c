@@ -34,14 +34,14 @@ GUARD(member_that_has_left_gets_nothing_new)
     commit(n2);
     carry(n2, n1, MESSAGE_PART);
     assert_int_equal(peer_of(n1, n2)->left_ms, n1->now_ms);
-    put(n1, NULL);
+    put(n1, nullptr);
     assert_int_equal(count_sent(n1, n2, MESSAGE_PART), 0);
     assert_int_equal(last_served(n1), 1);
     assert_int_equal(last_served(n2), 2);
     assert_int_equal(serve_pull(n1, 0,
                                 &(struct wire_pull){
                                     .request = REQUEST, .wants = {{zeros, 1, 1}}, .want_count = 1},
-                                &(int){0}),
+                                &(int){}),
                      GOSSIP_DATAGRAM_ACCEPTED);
 }
 
@@ -50,7 +50,7 @@ static void write_large_events(size_t count, size_t size)
     halt(2);
     n1->lasting.without = WITHOUT_PUSH;
     for (size_t i = 0; i < count; i++) {
-        OK(try_publish(n1, NULL, size));
+        OK(try_publish(n1, nullptr, size));
         commit(n1);
     }
     lose_mail();
@@ -58,7 +58,8 @@ static void write_large_events(size_t count, size_t size)
 
 GUARD(one_pull_brings_all_windows_and_each_event_once)
 {
-    enum { EVENTS = 40, SIZE = 10000 };
+    constexpr int EVENTS = 40;
+    constexpr int SIZE = 10000;
     uint64_t pulls;
     uint64_t bytes;
 
@@ -98,7 +99,7 @@ GUARD(answer_that_goes_at_once_is_one_window_at_most)
                                  .want_count = 1};
 
         batch_start(&n1->batch, &n1->authors);
-        serve_pull(n1, 0, &pull, &(int){0});
+        serve_pull(n1, 0, &pull, &(int){});
         assert_in_range(n1->batch.datagram_bytes, cases[i].most / 2,
                         (cases[i].most + 60000) * 5 / 4);
     }
@@ -176,5 +177,5 @@ int main(void)
         GUARD_TEST(later_windows_wait_for_the_same_limits),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -33,12 +33,13 @@ static struct gossip_view *open_view(const char *prefix, const char *after)
 
 GUARD(many_views_read_other_keys_once)
 {
-    enum { VIEWS = 20, OTHERS = 500 };
+    constexpr int VIEWS = 20;
+    constexpr int OTHERS = 500;
     struct gossip_view *views[VIEWS];
 
     halt(2);
     for (size_t i = 0; i < VIEWS; i++)
-        drain(views[i] = open_view("flag/", NULL));
+        drain(views[i] = open_view("flag/", nullptr));
     put_many(n1, "flax", OTHERS, OTHERS, 1);
     put(n1, "flag/a");
     count_reads(n1);
@@ -75,7 +76,7 @@ GUARD(readers_far_behind_read_their_own_keys)
 
         halt(2);
         put(n1, "flag/old");
-        drain(view = open_view("flag/", NULL));
+        drain(view = open_view("flag/", nullptr));
         gossip_view_close(view);
         for (unsigned i = 0; i < 2; i++) {
             put(n1, "flag/a");
@@ -89,7 +90,7 @@ GUARD(readers_far_behind_read_their_own_keys)
         gossip_view_close(view);
 
         count_reads(n1);
-        OK(gossip_reader_open(world_gossip(halted_world, 0), NULL, &reader));
+        OK(gossip_reader_open(world_gossip(halted_world, 0), nullptr, &reader));
         assert_int_equal(watch(reader, "flag/"), 3);
         assert_in_range(events_shown, 1, 150);
         OK(gossip_token(world_gossip(halted_world, 0), &token));
@@ -106,7 +107,7 @@ GUARD(prefix_may_be_longer_than_a_glance)
 
     halt(2);
     memset(key, 'a', sizeof(key) - 1);
-    drain(view = open_view(key, NULL));
+    drain(view = open_view(key, nullptr));
     put(n1, key);
     key[90] = 'b';
     put(n1, key);
@@ -117,7 +118,7 @@ GUARD(prefix_may_be_longer_than_a_glance)
 /* Neither later writes nor pruning change what a listing shows of the events that it has copied. */
 GUARD(long_listing_is_sorted_and_whole)
 {
-    enum { KEYS = 2000 };
+    constexpr int KEYS = 2000;
     struct gossip_change change = {.size = sizeof(change)};
     char last[GOSSIP_VALUE_KEY_MAX + 1] = "";
     struct gossip_view *view;
@@ -129,7 +130,7 @@ GUARD(long_listing_is_sorted_and_whole)
     put(n2, "k700");
     carry(n2, n1, MESSAGE_PART);
     commit(n1);
-    view = open_view("k", NULL);
+    view = open_view("k", nullptr);
     while (gossip_view_next(view, &change) == 1 && change.kind != GOSSIP_CHANGE_CURRENT) {
         if (change.kind != GOSSIP_CHANGE_KEY)
             continue;
@@ -155,5 +156,5 @@ int main(void)
         GUARD_TEST(long_listing_is_sorted_and_whole),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

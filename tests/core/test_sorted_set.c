@@ -15,16 +15,15 @@
 #include "gossip/values/sorted_set.h"
 #include "store/virtual/virtual_disk.h"
 
-enum { ITEMS = 2400 };
+constexpr int ITEMS = 2400;
 
 static struct item items[ITEMS];
 
 /* Items that share long beginnings. Some are as long as an item can be. */
-static int draw_items(void **state)
+static int draw_items(void **)
 {
     struct splitmix lots = {1};
 
-    (void)state;
     for (size_t i = 0; i < ITEMS; i++) {
         size_t size = i % 9 == 0 ? ITEM_MAX - 3 : 1 + splitmix_below(&lots, 30);
 
@@ -84,14 +83,13 @@ static struct sorted_set *open_set(struct gossip_store *store)
 }
 
 /* Compaction lags behind, so that several levels are half merged when the set is opened again. */
-static void test_any_order_of_calls(void **state)
+static void test_any_order_of_calls(void **)
 {
     struct splitmix lots = {2};
     struct gossip_store *store;
     struct sorted_set *set;
     size_t refused = 0;
 
-    (void)state;
     assert_int_equal(gossip_memory_open(&store), GOSSIP_OK);
     set = open_set(store);
     for (size_t count = 0; count < ITEMS;) {
@@ -165,15 +163,15 @@ static void find_names(struct sorted_set *set, size_t count)
 }
 
 /* Lookups stay right while segments are merged and removed, and read only blocks with the name. */
-static void test_find(void **state)
+static void test_find(void **)
 {
-    enum { EVERY = 500, COUNT = 14 * EVERY };
+    constexpr int EVERY = 500;
+    constexpr int COUNT = 14 * EVERY;
     static const struct gossip_table_ops ops = {sizeof(ops), save_through, count_scan};
     struct counting_table table = {.base = {&ops}};
     struct gossip_store *store;
     struct sorted_set *set;
 
-    (void)state;
     assert_int_equal(gossip_memory_open(&store), GOSSIP_OK);
     table.inner = gossip_store_table(store);
     assert_int_equal(sorted_set_open(&table.base, &set), GOSSIP_OK);
@@ -205,15 +203,14 @@ static int collect(void *context, const struct gossip_entry *entry)
 }
 
 /* After the merges each entry is needed, so none is left over; and none can go unnoticed. */
-static void test_missing_entry(void **state)
+static void test_missing_entry(void **)
 {
-    enum { COUNT = 9 * 40 };
-    struct table_changes all = {0};
+    constexpr int COUNT = 9 * 40;
+    struct table_changes all = {};
     struct gossip_store *store;
     struct gossip_table *table;
     struct sorted_set *set;
 
-    (void)state;
     assert_int_equal(gossip_memory_open(&store), GOSSIP_OK);
     table = gossip_store_table(store);
     set = open_set(store);
@@ -226,9 +223,9 @@ static void test_missing_entry(void **state)
         struct gossip_entry removal = all.entries[i];
         int error;
 
-        removal.value = NULL;
+        removal.value = nullptr;
         assert_int_equal(table->ops->save(table, &removal, 1), GOSSIP_OK);
-        set = NULL;
+        set = nullptr;
         error = sorted_set_open(table, &set);
         assert_int_equal(error < 0 ? error : read_all(set, COUNT), GOSSIP_ERR_DAMAGED);
         sorted_set_close(set);
@@ -240,14 +237,13 @@ static void test_missing_entry(void **state)
 
 /* A table of a user may have no checksums. Whatever its bytes are, the set stays in its memory and
  * comes to an end. */
-static void test_wrong_bytes(void **state)
+static void test_wrong_bytes(void **)
 {
     struct splitmix lots = {3};
     size_t refused = 0;
 
-    (void)state;
     for (unsigned round = 0; round < 300; round++) {
-        struct table_changes all = {0};
+        struct table_changes all = {};
         struct item item = {.size = 1};
         uint8_t bytes[BLOCK_MAX];
         struct gossip_store *store;
@@ -266,7 +262,7 @@ static void test_wrong_bytes(void **state)
         entry.value = memcpy(bytes, entry.value, entry.value_size);
         bytes[splitmix_below(&lots, entry.value_size)] ^= (uint8_t)(1 << round / 2 % 8);
         assert_int_equal(table->ops->save(table, &entry, 1), GOSSIP_OK);
-        set = NULL;
+        set = nullptr;
         result = sorted_set_open(table, &set);
         if (result >= 0)
             result = fill(set, 30, 3);
@@ -285,17 +281,17 @@ static struct gossip_store *open_store(struct virtual_disk *disk, enum gossip_sq
 {
     struct gossip_store *store;
 
-    assert_int_equal(virtual_disk_open_store(disk, "node.db", mode, NULL, 0, &store), GOSSIP_OK);
+    assert_int_equal(virtual_disk_open_store(disk, "node.db", mode, nullptr, 0, &store), GOSSIP_OK);
     return store;
 }
 
-static void test_crash_at_every_operation(void **state)
+static void test_crash_at_every_operation(void **)
 {
-    enum { EVERY = 4, COUNT = 9 * EVERY };
+    constexpr int EVERY = 4;
+    constexpr int COUNT = 9 * EVERY;
     uint64_t operation = 0;
     int error;
 
-    (void)state;
     do {
         struct virtual_disk *disk = virtual_disk_create(++operation);
         struct gossip_store *store = open_store(disk, GOSSIP_SQLITE_CREATE);
@@ -334,5 +330,5 @@ int main(void)
         cmocka_unit_test(test_crash_at_every_operation),
     };
 
-    return cmocka_run_group_tests(tests, draw_items, NULL);
+    return cmocka_run_group_tests(tests, draw_items, nullptr);
 }

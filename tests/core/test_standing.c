@@ -59,7 +59,7 @@ GUARD(stored_eviction_by_the_small_right_still_counts)
 
     halt(2);
     signer = identity_signer(add_member(n1, 1, SMALL_RIGHT));
-    eviction_make(n1->crypto, &signer, n2->identity->key, NULL, 0, &eviction);
+    eviction_make(n1->crypto, &signer, n2->identity->key, nullptr, 0, &eviction);
     OK(records_add(&n1->records, n1->crypto, eviction.bytes, eviction.size, &record));
     assert_true(standing_is_named(n1, n2->identity->key));
 }
@@ -123,7 +123,7 @@ GUARD(eviction_needs_room_or_the_reserve)
  * last entry has this hash. */
 static void make_parts(const uint8_t *key, const uint8_t *hash, struct eviction ret_parts[2])
 {
-    enum { COUNT = GOSSIP_EVICTION_EPOCHS_MAX + 1 };
+    constexpr int COUNT = GOSSIP_EVICTION_EPOCHS_MAX + 1;
     struct eviction_last last[COUNT];
     struct signer signer = by_cluster();
 
@@ -246,8 +246,8 @@ GUARD(only_an_eviction_that_omits_a_certificate_voids_it)
         }
         assert_int_equal(give_record(n1, parts[0].bytes, parts[0].size), GOSSIP_DATAGRAM_ACCEPTED);
         assert_int_equal(standing_is_void(n1, &certificate), why == EVICTED);
-        assert_int_equal(member_of(n1, member)->end != NULL, why == EVICTED);
-        assert_int_equal(member_of(n1, issuer)->end != NULL, why != OTHER_IS_EVICTED);
+        assert_int_equal(member_of(n1, member)->end != nullptr, why == EVICTED);
+        assert_int_equal(member_of(n1, issuer)->end != nullptr, why != OTHER_IS_EVICTED);
     }
 }
 
@@ -265,5 +265,5 @@ int main(void)
         GUARD_TEST(only_an_eviction_that_omits_a_certificate_voids_it),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

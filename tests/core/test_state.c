@@ -48,7 +48,7 @@ GUARD(failed_rebuild_leaves_lasting_as_it_was)
     assert_memory_equal(&reload(n1)->lasting, &before, sizeof(before));
 }
 
-enum { RULES = 29 };
+constexpr int RULES = 29;
 
 /* Breaks one rule, at the last peer or author. RULES breaks none. */
 static void break_rule(int rule)
@@ -162,7 +162,7 @@ GUARD(checks_notice_each_broken_rule)
         int status;
 
         if (child == 0) {
-            setrlimit(RLIMIT_CORE, &(struct rlimit){0});
+            setrlimit(RLIMIT_CORE, &(struct rlimit){});
             close(STDERR_FILENO);
             break_rule(rule);
             for (uint64_t turn = 0; turn < 100; turn++)
@@ -183,5 +183,5 @@ int main(void)
         GUARD_TEST(checks_notice_each_broken_rule),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

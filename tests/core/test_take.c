@@ -57,7 +57,7 @@ GUARD(longer_chain_yields_only_if_it_is_own_and_unconfirmed)
 
         halt(3);
         writer = why == OF_ANOTHER ? n3 : n1;
-        put(writer, NULL);
+        put(writer, nullptr);
         carry(writer, n2, MESSAGE_PART);
         prune_all_but(n2, 0);
         put(writer, "a");
@@ -68,7 +68,7 @@ GUARD(longer_chain_yields_only_if_it_is_own_and_unconfirmed)
             shown_of(take, writer)->last.hash = n1->records.hash;
         author->in_run.confirmed = why == CONFIRMED ? 2 : 1;
         n1->has_left = why == HAS_LEFT;
-        n1->standing.end = why == IS_OUT ? n1->records.items[0] : NULL;
+        n1->standing.end = why == IS_OUT ? n1->records.items[0] : nullptr;
         assert_int_equal(take_has_other_branch(n1, take), why != SAME_CHAIN && why != OF_ANOTHER);
         assert_int_equal(take_accept(n1, take), why >= REFUSED ? GOSSIP_ERR_EXISTS : why == YIELDS);
         assert_int_equal(author->diverged, why == YIELDS ? 2 : 0);
@@ -100,8 +100,8 @@ GUARD(values_and_memory_show_where_an_own_chain_has_diverged)
         OK(try_publish(n1, &(struct publish_terms){.key = "a"}, 2));
         n1->gathered.next_ms = 0;
         pass(n1, STORY_HOUR_MS);
-        OK(try_publish(n1, NULL, 1));
-        OK(try_publish(n1, NULL, 1));
+        OK(try_publish(n1, nullptr, 1));
+        OK(try_publish(n1, nullptr, 1));
         OK(gossip_node_take(n1, &effects));
         carry(n1, n2, MESSAGE_PART);
         prune_all_but(n2, 0);
@@ -134,7 +134,7 @@ GUARD(only_an_own_seal_shows_another_branch)
     take = read_authors();
     shown = shown_of(take, n1);
     shown->last.hash = n1->records.hash;
-    shown->last.seal = NULL;
+    shown->last.seal = nullptr;
     assert_int_equal(take_has_other_branch(n1, take), 0);
     shown->last.seal = n1->identity->secret;
     prove_fork(n1, n1, 1);
@@ -142,7 +142,7 @@ GUARD(only_an_own_seal_shows_another_branch)
     take_destroy(n1, take);
 
     halt(2);
-    put(n1, NULL);
+    put(n1, nullptr);
     prune_all_but(n1, 0);
     assert_false(diverged_may_yield(n1, author_of(n1, n1), 2));
     assert_true(diverged_may_yield(n1, author_of(n1, n1), 3));
@@ -176,14 +176,14 @@ GUARD(own_chain_diverges_at_the_first_event_that_the_floor_cannot_have)
     };
 
     for (int i = 0; is_case(i, sizeof(cases) / sizeof(cases[0])); i++) {
-        uint8_t hashes[2][GOSSIP_HASH_SIZE] = {0};
+        uint8_t hashes[2][GOSSIP_HASH_SIZE] = {};
         struct excerpt event = {.seq = 9, .hash = hashes[0], .previous = hashes[1]};
         struct author *own;
 
         halt(1);
         own = author_of(n1, n1);
         for (size_t j = 0; j < 5; j++)
-            put(n1, NULL);
+            put(n1, nullptr);
         prune_all_but(n1, 4);
         own->in_run.first_written = cases[i].first_written;
         n1->reissue.has_issued = true;
@@ -285,19 +285,19 @@ GUARD(copy_that_cannot_spare_the_other_branch_has_no_key)
         for (int i = 1; i < GOSSIP_BESIDE_MAX + is_over; i++)
             OK(try_publish(n1, &(struct publish_terms){.key = "a", .has_context = true}, 1));
         OK(gossip_node_take(n1, &effects));
-        OK(serve_push(n1, n1->self, 2, SIZE_MAX / 2, &(uint32_t){0}, NULL, 1));
+        OK(serve_push(n1, n1->self, 2, SIZE_MAX / 2, &(uint32_t){}, nullptr, 1));
         carry(n1, n2, MESSAGE_PART);
         prune_all_but(n2, 0);
         reload(n1)->amnesia.start = START_OVER;
         for (size_t i = 0; i <= GOSSIP_BESIDE_MAX; i++)
-            OK(try_publish(n1, NULL, 1));
+            OK(try_publish(n1, nullptr, 1));
         put(n1, "a");
 
         take = read_authors();
         assert_int_equal(take_accept(n1, take), 1);
         work(take);
         for (struct query query = {.kind = QUERY_KEPT}; query.kind != 0; free(page.data)) {
-            page = (struct writer){0};
+            page = (struct writer){};
             OK(give_page(n2, &query, &page));
             query.kind = 0;
             for (items = (struct reader){page.data, page.size, 0, false};
@@ -337,8 +337,8 @@ GUARD(end_of_an_own_chain_has_one_proof)
         struct floor_commit commit;
 
         halt(1);
-        put(n1, NULL);
-        put(n1, NULL);
+        put(n1, nullptr);
+        put(n1, nullptr);
         prove_fork(n1, n1, is_cut_there ? 2 : 3);
         record = author_of(n1, n1)->stored;
         floor_commit_begin(n1, kept_spare(n1), &commit);
@@ -372,7 +372,7 @@ GUARD(value_of_an_unknown_author_passes_only_if_authors_were_left_out)
         item = item_of(&page, 1);
         assert_int_equal(take_kept(n1, take, &item), has_dropped ? GOSSIP_OK : GOSSIP_ERR_FORGED);
         assert_int_equal(take->commit.changes.growth, 0);
-        OK(fetch_charge(n1, &(struct fetch){0}, &item));
+        OK(fetch_charge(n1, &(struct fetch){}, &item));
         free(page.data);
         take_destroy(n1, take);
     }
@@ -435,5 +435,5 @@ int main(void)
         GUARD_TEST(authors_without_a_seal_need_somebody_who_names_them),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -7,11 +7,11 @@
 
 #include "gossip/members/taken_back.h"
 
-enum { NAMED_MAX = 4096 };
+constexpr int NAMED_MAX = 4096;
 
 GUARD(cut_names_each_value_that_it_takes_back)
 {
-    static const char *const keys[] = {"a", "b", "c", NULL, "d", "e"};
+    static const char *const keys[] = {"a", "b", "c", nullptr, "d", "e"};
 
     halt(2);
     put(n1, "x");
@@ -57,7 +57,7 @@ GUARD(batch_names_the_kept_values_of_each_of_its_cuts)
     put(n2, "z");
     carry(n2, n1, MESSAGE_PART);
     for (unsigned i = 0; i < NAMED_MAX + 2; i++) {
-        struct publish_terms terms = {0};
+        struct publish_terms terms = {};
 
         snprintf(terms.key, sizeof(terms.key), "%05u", i);
         OK(try_publish(n1, &terms, i == 0 ? 30000 : 1)); /* The first has several chunks. */
@@ -72,7 +72,7 @@ GUARD(batch_names_the_kept_values_of_each_of_its_cuts)
         if (notice->kind != GOSSIP_NOTICE_TAKEN_BACK)
             continue;
         if (notice->dot.author == author_of(n1, n2)->stored.number)
-            named_of_n2 += effects.texts[i] != NULL;
+            named_of_n2 += effects.texts[i] != nullptr;
         else
             counted += notice->number;
     }
@@ -89,5 +89,5 @@ int main(void)
         GUARD_TEST(batch_names_the_kept_values_of_each_of_its_cuts),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -12,7 +12,10 @@
 
 #include "gossip/base/splitmix.h"
 
-enum { KB = 1000, LIMIT = 16000 * KB, USABLE = 10000 * KB, MIB = 1 << 20 };
+constexpr int KB = 1000;
+constexpr int LIMIT = 16000 * KB;
+constexpr int USABLE = 10000 * KB;
+constexpr int MIB = 1 << 20;
 
 /* A compaction of these takes 1,400 kB, and their first slices add 1,200 kB. */
 #define VALUES .values = {.reads = 2000, .count = 2000, .bytes = 1000 * KB}
@@ -26,14 +29,14 @@ static struct thresholds thresholds_with(struct store_sizes sizes)
     return thresholds_of(&sizes);
 }
 
-static void test_where_pruning_begins(void **state)
+static void test_where_pruning_begins(void **)
 {
     static const struct {
         const char *store;
         struct store_sizes sizes;
         uint64_t level_kb, slices_kb, early_kb, near_kb, tight_kb;
     } cases[] = {
-        {"is empty", {0}, 8000, 8000, 8000, 6400, 6000},
+        {"is empty", {}, 8000, 8000, 8000, 6400, 6000},
         {"wants room", {.wanted = 3000 * KB}, 5000, 5000, 5000, 4000, 3750},
         {"wants more than it has", {.wanted = LIMIT}, 0, 0, 0, 0, 0},
         {"has proofs to add", {.values.growth = 3000 * KB}, 6000, 6000, 6000, 4800, 4500},
@@ -65,7 +68,6 @@ static void test_where_pruning_begins(void **state)
         {"has large values", {QUICK, .values.bytes = 2000 * KB}, 8000, 8000, 8000, 6400, 5200},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct thresholds at = thresholds_with(cases[i].sizes);
 
@@ -76,11 +78,10 @@ static void test_where_pruning_begins(void **state)
     }
 }
 
-static void test_the_other_thresholds(void **state)
+static void test_the_other_thresholds(void **)
 {
     struct thresholds at = thresholds_with((struct store_sizes){PRUNED});
 
-    (void)state;
     assert_int_equal(at.over, 10500 * KB);
     assert_int_equal(at.full, 8875 * KB);
     assert_int_equal(at.full_ends, 8750 * KB);
@@ -97,11 +98,10 @@ static void test_the_other_thresholds(void **state)
     assert_int_equal(thresholds_step(UINT64_C(4096) * MIB), 64 * MIB);
 }
 
-static void test_they_stand_as_in_the_drawing(void **state)
+static void test_they_stand_as_in_the_drawing(void **)
 {
     struct splitmix lots = {1};
 
-    (void)state;
     for (int i = 0; i < 10000; i++) {
         struct store_sizes sizes = {
             .gets_keys = i % 2, .may_be_early = i % 3, .events = UINT32_MAX};
@@ -129,5 +129,5 @@ int main(void)
         cmocka_unit_test(test_they_stand_as_in_the_drawing),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -67,7 +67,7 @@ GUARD(small_event_needs_no_slot_to_overtake_an_answer)
     stall_flows(true);
     uplink_judge(n1);
     n1->uplink.capacity = 0; /* So only one peer has a slot. */
-    put(n1, NULL);
+    put(n1, nullptr);
     assert_in_range(uplink_copies(n1), 0, 1);
     for (size_t i = 0; i < n1->peers.count; i++)
         assert_true(flow_awaits_light(n1->peers.items[i]));
@@ -129,5 +129,5 @@ int main(void)
         GUARD_TEST(slow_flow_that_meets_a_queue_displaces_no_fast_one),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -19,7 +19,8 @@
 #include "store/virtual/virtual_disk.h"
 #include "tests/support/allocation.h"
 
-enum { EVERY = 4, TEXT_MAX = 4096 };
+constexpr int EVERY = 4;
+constexpr int TEXT_MAX = 4096;
 
 #define WRITE(...) write_one((struct gossip_publication){__VA_ARGS__})
 #define READ(...)  read_all((struct gossip_query){__VA_ARGS__})
@@ -31,9 +32,8 @@ static struct gossip_store *store; /* Counts its calls. */
 static struct gossip *gossip;
 static char context[TEXT_MAX]; /* Of the last read. */
 
-static uint64_t no_time(void *unused)
+static uint64_t no_time(void *)
 {
-    (void)unused;
     return 0;
 }
 
@@ -45,14 +45,14 @@ static void create(size_t every, struct gossip_table *table)
                                            .identity = identity,
                                            .table = table};
 
-    assert_int_equal(lifecycle_create(&options, NULL, every, 0, &gossip), GOSSIP_OK);
+    assert_int_equal(lifecycle_create(&options, nullptr, every, 0, &gossip), GOSSIP_OK);
 }
 
 static void start(enum gossip_sqlite_mode mode, size_t every)
 {
-    assert_int_equal(virtual_disk_open_store(disk, "node.db", mode, NULL, 0, &store), GOSSIP_OK);
-    assert_int_equal(gossip_metrics_open(store, no_time, NULL, &store), GOSSIP_OK);
-    create(every, NULL);
+    assert_int_equal(virtual_disk_open_store(disk, "node.db", mode, nullptr, 0, &store), GOSSIP_OK);
+    assert_int_equal(gossip_metrics_open(store, no_time, nullptr, &store), GOSSIP_OK);
+    create(every, nullptr);
 }
 
 static void stop(void)
@@ -67,9 +67,8 @@ static void restart(size_t every)
     start(GOSSIP_SQLITE_OPEN, every);
 }
 
-static int begin(void **state)
+static int begin(void **)
 {
-    (void)state;
     assert_int_equal(gossip_cluster_create(gossip_system_time(), &cluster), GOSSIP_OK);
     assert_int_equal(gossip_identity_create(cluster, "n1", 0, gossip_system_time(), &identity),
                      GOSSIP_OK);
@@ -78,9 +77,8 @@ static int begin(void **state)
     return 0;
 }
 
-static int end(void **state)
+static int end(void **)
 {
-    (void)state;
     stop();
     virtual_disk_destroy(disk);
     gossip_identity_destroy(identity);
@@ -112,7 +110,7 @@ static int write_one(struct gossip_publication publication)
     int error;
 
     publication.size = sizeof(publication);
-    publication.data_size = publication.data == NULL ? 0 : strlen(publication.data);
+    publication.data_size = publication.data == nullptr ? 0 : strlen(publication.data);
     error = gossip_publish_with(gossip, &publication, &ticket);
     if (error < 0)
         return error;
@@ -142,7 +140,7 @@ static const char *read_all(struct gossip_query query)
 {
     static char text[TEXT_MAX];
     struct gossip_value value = {.size = sizeof(value)};
-    struct gossip_values *values = NULL;
+    struct gossip_values *values = nullptr;
     int length = 0;
     int found;
 
@@ -156,7 +154,7 @@ static const char *read_all(struct gossip_query query)
             break;
         length += value.index == 0 ? sprintf(text + length, " %s=", value.key)
                                    : sprintf(text + length, "|");
-        length += value.data == NULL
+        length += value.data == nullptr
                       ? sprintf(text + length, "-")
                       : sprintf(text + length, "%.*s", (int)value.data_size, value.data);
     }
@@ -166,9 +164,8 @@ static const char *read_all(struct gossip_query query)
     return found < 0 ? gossip_strerror(found) : text;
 }
 
-static void test_conflict(void **state)
+static void test_conflict(void **)
 {
-    (void)state;
     put("cart", "old");
     put("cart", "book");
     assert_string_equal(READ(.key = "cart"), " cart=book");
@@ -184,9 +181,8 @@ static void test_conflict(void **state)
     assert_string_equal(READ(.key = "cart"), "");
 }
 
-static void test_stale_context(void **state)
+static void test_stale_context(void **)
 {
-    (void)state;
     assert_string_equal(READ(.key = "k"), "");
     for (unsigned i = 0; i < GOSSIP_BESIDE_MAX; i++)
         put("k", "busy");
@@ -195,12 +191,11 @@ static void test_stale_context(void **state)
     assert_string_equal(READ(.key = "k"), " k=late|busy");
 }
 
-static void test_pages(void **state)
+static void test_pages(void **)
 {
     static const char *const keys[] = {"b/2", "a", "b", "b/\xc3\xa4", "b/1", "b/1\1", "c", "b/3"};
     const enum gossip_match prefix = GOSSIP_MATCH_PREFIX;
 
-    (void)state;
     for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); i++)
         put(keys[i], "");
     assert_int_equal(WRITE(.key = "b/3", .deletes = true), GOSSIP_OK);
@@ -213,17 +208,16 @@ static void test_pages(void **state)
     assert_string_equal(READ(.key = "\xff", .match = prefix), "");
 }
 
-static void test_values_are_as_at_the_opening(void **state)
+static void test_values_are_as_at_the_opening(void **)
 {
     const struct gossip_query query = {sizeof(query), "", GOSSIP_MATCH_PREFIX};
     struct gossip_value value = {.size = sizeof(value)};
     struct gossip_values *values;
 
-    (void)state;
     put("k7", "then");
     assert_int_equal(gossip_values_open(gossip, &query, &values), GOSSIP_OK);
     put_many(40);
-    assert_int_equal(gossip_values_next(values, &(struct gossip_value){0}), GOSSIP_ERR_INVALID);
+    assert_int_equal(gossip_values_next(values, &(struct gossip_value){}), GOSSIP_ERR_INVALID);
     assert_int_equal(gossip_values_next(values, &value), 1);
     assert_memory_equal(value.data, "then", 4);
     assert_int_equal(value.count, 1);
@@ -231,14 +225,13 @@ static void test_values_are_as_at_the_opening(void **state)
     gossip_values_close(values);
 }
 
-static void test_refusals(void **state)
+static void test_refusals(void **)
 {
     static const uint8_t other_cluster[GOSSIP_KEY_SIZE];
-    char *foreign = token_encode(TOKEN_CONTEXT, other_cluster, NULL, 0);
+    char *foreign = token_encode(TOKEN_CONTEXT, other_cluster, nullptr, 0);
     char key[GOSSIP_VALUE_KEY_MAX + 2] = "";
     const char *const bad[] = {"", "\xc3", "\xed\xa0\x80", memset(key, 'k', sizeof(key) - 1)};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++) {
         assert_int_equal(WRITE(.key = bad[i]), GOSSIP_ERR_INVALID);
         assert_string_equal(READ(.key = bad[i]), gossip_strerror(GOSSIP_ERR_INVALID));
@@ -259,9 +252,8 @@ static void test_refusals(void **state)
     free(foreign);
 }
 
-static void test_once(void **state)
+static void test_once(void **)
 {
-    (void)state;
     for (unsigned i = 0; i < 2; i++)
         assert_int_equal(WRITE(.key = "k", .once = "1", .once_size = 1), GOSSIP_OK);
     assert_int_equal(WRITE(.key = "l", .once = "1", .once_size = 1), GOSSIP_ERR_EXISTS);
@@ -287,13 +279,12 @@ static const char *pop_keys(void)
 }
 
 /* The machine is set back, and writes other events under the same dots. */
-static void test_cursor_after_a_restore(void **state)
+static void test_cursor_after_a_restore(void **)
 {
     struct virtual_disk_image *image;
     char *early;
     char *late;
 
-    (void)state;
     put("a", "1");
     assert_string_equal(pop_keys(), "a");
     put("b", "1");
@@ -329,11 +320,10 @@ static void test_cursor_after_a_restore(void **state)
 }
 
 /* As after an upgrade: the events are there, and the table is empty. */
-static void test_keys_are_listed_in_slices(void **state)
+static void test_keys_are_listed_in_slices(void **)
 {
     uint64_t before;
 
-    (void)state;
     restart(1000);
     put_many(100);
     restart(EVERY);
@@ -347,14 +337,13 @@ static void test_keys_are_listed_in_slices(void **state)
     put("k99", "new");
     assert_string_equal(READ(.key = "k0"), " k0=k0");
     assert_string_equal(READ(.key = "k99"), " k99=new");
-    assert_int_equal(gossip_verify(gossip, NULL, NULL, NULL), GOSSIP_OK);
+    assert_int_equal(gossip_verify(gossip, nullptr, nullptr, nullptr), GOSSIP_OK);
 }
 
-static void test_history_costs_a_reader_nothing(void **state)
+static void test_history_costs_a_reader_nothing(void **)
 {
     uint64_t before;
 
-    (void)state;
     for (unsigned i = 0; i < 100; i++)
         put("counter", i < 99 ? "old" : "new");
     restart(EVERY);
@@ -365,14 +354,13 @@ static void test_history_costs_a_reader_nothing(void **state)
 
 /* A writer replaces its own value again and again, and spares another one, as the copies of a
  * branch do after a fork. */
-static void test_long_conflict(void **state)
+static void test_long_conflict(void **)
 {
     const uint8_t *key = gossip_identity_cluster(identity);
     struct beside beside = {.count = 1};
     struct gossip_event other;
-    char *nothing = token_encode(TOKEN_CONTEXT, key, NULL, 0);
+    char *nothing = token_encode(TOKEN_CONTEXT, key, nullptr, 0);
 
-    (void)state;
     put("k", "other");
     assert_int_equal(gossip_event_pop(gossip, &other), 1);
     memcpy(beside.hashes[0], other.hash, BESIDE_HASH_SIZE);
@@ -395,31 +383,28 @@ static void test_long_conflict(void **state)
     free(nothing);
 }
 
-static enum knowledge knows_only_the_last(void *unused, const struct keyed_event *event)
+static enum knowledge knows_only_the_last(void *, const struct keyed_event *event)
 {
-    (void)unused;
     return event->delivery == gossip_last_delivery(gossip) ? KNOWN_REPLACED : KNOWN_NOT;
 }
 
 /* A faulty member's put can leave the key's history out of its context. Reading again would not
  * help the next writer. */
-static void test_fresh_context_is_never_stale(void **state)
+static void test_fresh_context_is_never_stale(void **)
 {
     struct beside beside;
 
-    (void)state;
     for (unsigned i = 0; i < GOSSIP_BESIDE_MAX + 1; i++)
         put("k", "v");
     gossip->node->amnesia.evidence = GOSSIP_EVIDENCE_MOVED;
     put("k", "by another author");
     assert_int_equal(siblings_beside(gossip->node, "k", gossip_clock(gossip), knows_only_the_last,
-                                     NULL, &beside),
+                                     nullptr, &beside),
                      BESIDE_COMPLETE);
 }
 
-static void test_full_disk(void **state)
+static void test_full_disk(void **)
 {
-    (void)state;
     restart(1000);
     put_many(40);
     restart(EVERY);
@@ -432,25 +417,23 @@ static void test_full_disk(void **state)
     assert_string_equal(READ(.key = "k39"), " k39=k39");
 }
 
-static const char *explain_nothing(struct gossip_store *unused)
+static const char *explain_nothing(struct gossip_store *)
 {
-    (void)unused;
     return "";
 }
 
-static void test_store_of_a_user(void **state)
+static void test_store_of_a_user(void **)
 {
     static struct gossip_store_ops ops;
     struct gossip_table *table = gossip_store_table(store);
 
-    (void)state;
     put("k", "v");
     gossip_destroy(gossip);
     ops = *store->ops;
     ops.abilities = ~0U;
     ops.explain = explain_nothing;
     store->ops = &ops;
-    create(EVERY, NULL);
+    create(EVERY, nullptr);
     assert_int_equal(WRITE(.key = "k"), GOSSIP_ERR_INVALID);
     assert_string_equal(READ(.key = "k"), gossip_strerror(GOSSIP_ERR_INVALID));
     assert_int_equal(WRITE(.data = "an event"), GOSSIP_OK);
@@ -472,25 +455,23 @@ static int alter_block(void *ret_entry, const struct gossip_entry *entry)
     return 1;
 }
 
-static void test_wrong_index(void **state)
+static void test_wrong_index(void **)
 {
     struct gossip_table *table = gossip_store_table(store);
     struct gossip_entry entry;
 
-    (void)state;
     put_many(EVERY);
     assert_int_equal(table->ops->scan(table, 2, (const uint8_t *)"", 0, alter_block, &entry), 1);
     assert_int_equal(table->ops->save(table, &entry, 1), GOSSIP_OK);
-    assert_int_equal(gossip_verify(gossip, NULL, NULL, NULL), GOSSIP_ERR_DAMAGED);
+    assert_int_equal(gossip_verify(gossip, nullptr, nullptr, nullptr), GOSSIP_ERR_DAMAGED);
     assert_string_equal(READ(.key = "j0"), gossip_strerror(GOSSIP_ERR_DAMAGED));
 }
 
 /* The table has the last two pages of a small store, and rows lie at the end of a page. */
-static void test_flipped_bit(void **state)
+static void test_flipped_bit(void **)
 {
     int result;
 
-    (void)state;
     put_many(EVERY);
     stop();
     /* Page 15 is the index of the table entries. */
@@ -502,18 +483,17 @@ static void test_flipped_bit(void **state)
     assert_int_equal(result, GOSSIP_ERR_DAMAGED);
     assert_string_equal(READ(.key = "k0"), gossip_strerror(GOSSIP_ERR_DAMAGED));
     assert_non_null(strstr(store->ops->explain(store), "table entries"));
-    assert_int_equal(gossip_verify(gossip, NULL, NULL, NULL), GOSSIP_ERR_DAMAGED);
+    assert_int_equal(gossip_verify(gossip, nullptr, nullptr, nullptr), GOSSIP_ERR_DAMAGED);
 }
 
-static void test_each_allocation_fails(void **state)
+static void test_each_allocation_fails(void **)
 {
     const char *no_memory = gossip_strerror(GOSSIP_ERR_NOMEM);
     size_t nth = 0;
 
-    (void)state;
     stop(); /* A virtual disk without memory is a disk that fails. */
     assert_int_equal(gossip_memory_open(&store), GOSSIP_OK);
-    create(1, NULL);
+    create(1, nullptr);
     put("a", "1");
     do {
         const char *text;
@@ -522,7 +502,7 @@ static void test_each_allocation_fails(void **state)
         put("k", "first");
         READ(.key = "k");
         gossip_destroy(gossip);
-        create(1, NULL);
+        create(1, nullptr);
         put("k", "other");
         allocation_fail(++nth);
         do
@@ -536,7 +516,7 @@ static void test_each_allocation_fails(void **state)
     } while (allocation_to_fail == 0);
     allocation_fail(0);
     assert_true(nth > 20);
-    assert_int_equal(gossip_verify(gossip, NULL, NULL, NULL), GOSSIP_OK);
+    assert_int_equal(gossip_verify(gossip, nullptr, nullptr, nullptr), GOSSIP_OK);
 }
 
 int main(void)
@@ -560,5 +540,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_each_allocation_fails, begin, end),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

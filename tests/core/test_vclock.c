@@ -28,7 +28,7 @@ static void check(const struct gossip_vclock *clock)
 /* "a2b1" is two events of author 'a' and one of 'b'. */
 static struct gossip_vclock clock_of(const char *text)
 {
-    struct gossip_vclock clock = {0};
+    struct gossip_vclock clock = {};
 
     for (; *text != '\0'; text += 2)
         assert_int_equal(gossip_vclock_set(&clock, (uint32_t)text[0], (uint64_t)(text[1] - '0')),
@@ -47,7 +47,7 @@ static void assert_clock(const struct gossip_vclock *clock, const char *text)
     gossip_vclock_clear(&expected);
 }
 
-static void test_pairs(void **state)
+static void test_pairs(void **)
 {
     static const struct {
         const char *a;
@@ -75,7 +75,6 @@ static void test_pairs(void **state)
         {"a3b3c3d3", "b2d2", GOSSIP_AFTER, "a3b3c3d3", "b2d2"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct gossip_vclock a = clock_of(cases[i].a);
         struct gossip_vclock b = clock_of(cases[i].b);
@@ -96,12 +95,11 @@ static void test_pairs(void **state)
     }
 }
 
-static void test_long_clocks_that_differ_in_one_entry(void **state)
+static void test_long_clocks_that_differ_in_one_entry(void **)
 {
-    struct gossip_vclock whole = {0};
-    struct gossip_vclock less = {0};
+    struct gossip_vclock whole = {};
+    struct gossip_vclock less = {};
 
-    (void)state;
     for (uint32_t i = 0; i < 100; i++)
         assert_int_equal(gossip_vclock_set(&whole, 2 * i, 2), GOSSIP_OK);
     for (uint32_t i = 0; i < 200; i++) {
@@ -115,14 +113,13 @@ static void test_long_clocks_that_differ_in_one_entry(void **state)
     gossip_vclock_clear(&less);
 }
 
-static void test_counters(void **state)
+static void test_counters(void **)
 {
-    struct gossip_vclock clock = {0};
+    struct gossip_vclock clock = {};
     uint64_t counter = 0;
 
-    (void)state;
     assert_true(gossip_vclock_get(&clock, 0) == 0);
-    assert_int_equal(gossip_vclock_increment(&clock, 7, NULL), GOSSIP_OK);
+    assert_int_equal(gossip_vclock_increment(&clock, 7, nullptr), GOSSIP_OK);
     assert_int_equal(gossip_vclock_increment(&clock, 7, &counter), GOSSIP_OK);
     assert_true(counter == 2);
     assert_int_equal(gossip_vclock_increment(&clock, UINT32_MAX, &counter), GOSSIP_OK);
@@ -152,17 +149,16 @@ static void test_counters(void **state)
     assert_false(gossip_vclock_covers_dot(&clock, 0, 2));
     gossip_vclock_clear(&clock);
     gossip_vclock_clear(&clock);
-    gossip_vclock_clear(NULL);
+    gossip_vclock_clear(nullptr);
     assert_int_equal(clock.count, 0);
 }
 
-static void test_limit(void **state)
+static void test_limit(void **)
 {
     static const uint64_t too_great[] = {MAX + 1, UINT64_C(1) << 63, UINT64_MAX};
-    struct gossip_vclock clock = {0};
+    struct gossip_vclock clock = {};
     uint64_t counter = 77;
 
-    (void)state;
     for (size_t i = 0; i < sizeof(too_great) / sizeof(too_great[0]); i++) {
         assert_int_equal(gossip_vclock_set(&clock, 1, too_great[i]), GOSSIP_ERR_LIMIT);
         assert_int_equal(gossip_vclock_raise(&clock, 1, too_great[i]), GOSSIP_ERR_LIMIT);
@@ -182,19 +178,18 @@ static void test_limit(void **state)
     gossip_vclock_clear(&clock);
 }
 
-static void test_relation_names(void **state)
+static void test_relation_names(void **)
 {
     static const char *const names[] = {"equal",  "before",    "after", "concurrent",
-                                        "pruned", "contested", NULL};
+                                        "pruned", "contested", nullptr};
 
-    (void)state;
-    for (int i = 0; names[i] != NULL; i++)
+    for (int i = 0; names[i] != nullptr; i++)
         assert_string_equal(gossip_relation_name((enum gossip_relation)i), names[i]);
 }
 
 /* Against the simplest clock there is: a counter for each of a few authors. */
 
-enum { AUTHORS = 12 };
+constexpr int AUTHORS = 12;
 
 /* Local numbers far apart, the first and the last among them. */
 static uint32_t author_of(size_t index)
@@ -246,7 +241,7 @@ static void assert_is(const struct gossip_vclock *clock, const struct naive *nai
 /* Few authors with few values, so that all relations turn up, and a great one at times. */
 static struct gossip_vclock random_clock(uint64_t *seed)
 {
-    struct gossip_vclock clock = {0};
+    struct gossip_vclock clock = {};
     uint64_t density = random_below(seed, 5);
     uint64_t range = 1 + random_below(seed, 3);
 
@@ -264,7 +259,7 @@ static struct gossip_vclock random_clock(uint64_t *seed)
 /* One that often has the same authors, or is greater. */
 static struct gossip_vclock random_relative(uint64_t *seed, const struct gossip_vclock *clock)
 {
-    struct gossip_vclock relative = {0};
+    struct gossip_vclock relative = {};
     uint64_t steps = random_below(seed, 4);
 
     if (random_below(seed, 3) == 0)
@@ -280,7 +275,7 @@ static struct gossip_vclock random_relative(uint64_t *seed, const struct gossip_
 
 static struct gossip_vclock copy_of(const struct gossip_vclock *clock)
 {
-    struct gossip_vclock copy = {0};
+    struct gossip_vclock copy = {};
 
     assert_int_equal(gossip_vclock_copy(&copy, clock), GOSSIP_OK);
     return copy;
@@ -311,12 +306,11 @@ static void assert_equal_and_clear(struct gossip_vclock a, struct gossip_vclock 
     gossip_vclock_clear(&b);
 }
 
-static void test_pairs_as_naive(void **state)
+static void test_pairs_as_naive(void **)
 {
     uint64_t seed = random_start();
-    size_t seen[4] = {0};
+    size_t seen[4] = {};
 
-    (void)state;
     for (int i = 0; i < 20000; i++) {
         struct gossip_vclock a = random_clock(&seed);
         struct gossip_vclock b = random_relative(&seed, &a);
@@ -354,11 +348,10 @@ static void test_pairs_as_naive(void **state)
 }
 
 /* Clocks are a lattice: join and meet commute, associate, are idempotent and absorb each other. */
-static void test_lattice(void **state)
+static void test_lattice(void **)
 {
     uint64_t seed = random_start();
 
-    (void)state;
     for (int i = 0; i < 5000; i++) {
         struct gossip_vclock a = random_clock(&seed);
         struct gossip_vclock b = random_relative(&seed, &a);
@@ -395,13 +388,12 @@ static void test_lattice(void **state)
     }
 }
 
-static void test_steps_as_naive(void **state)
+static void test_steps_as_naive(void **)
 {
     uint64_t seed = random_start();
-    struct gossip_vclock clock = {0};
-    struct naive naive = {{0}};
+    struct gossip_vclock clock = {};
+    struct naive naive = {{}};
 
-    (void)state;
     for (int i = 0; i < 50000; i++) {
         size_t index = random_below(&seed, AUTHORS);
         uint32_t author = author_of(index);
@@ -441,15 +433,14 @@ static void test_steps_as_naive(void **state)
 
 /* Memory. */
 
-static void test_growth_is_geometric(void **state)
+static void test_growth_is_geometric(void **)
 {
-    struct gossip_vclock clock = {0};
+    struct gossip_vclock clock = {};
     size_t before;
 
-    (void)state;
     before = allocation_count;
     for (uint32_t author = 0; author < 100000; author++)
-        assert_int_equal(gossip_vclock_increment(&clock, author, NULL), GOSSIP_OK);
+        assert_int_equal(gossip_vclock_increment(&clock, author, nullptr), GOSSIP_OK);
     assert_true(allocation_count - before <= 2 * 17);
 
     /* Reserved room is enough, and what fits needs none. */
@@ -464,26 +455,24 @@ static void test_growth_is_geometric(void **state)
     gossip_vclock_clear(&clock);
 }
 
-static void test_too_much(void **state)
+static void test_too_much(void **)
 {
     struct gossip_vclock clock = clock_of("a1b2");
 
-    (void)state;
     assert_int_equal(gossip_vclock_reserve(&clock, SIZE_MAX), GOSSIP_ERR_NOMEM);
     assert_int_equal(gossip_vclock_reserve(&clock, SIZE_MAX / 8 + 1), GOSSIP_ERR_NOMEM);
     assert_clock(&clock, "a1b2");
     gossip_vclock_clear(&clock);
 }
 
-static void test_failed_allocation_changes_nothing(void **state)
+static void test_failed_allocation_changes_nothing(void **)
 {
     static const char *const full = "a1b1c1d1e1f1g1h1"; /* As many as fit at first. */
 
-    (void)state;
     for (size_t nth = 1; nth <= 2; nth++) {
         struct gossip_vclock clock = clock_of(full);
         struct gossip_vclock other = clock_of("a9x2");
-        struct gossip_vclock large = {0};
+        struct gossip_vclock large = {};
         uint64_t counter = 77;
 
         for (uint32_t author = 0; author < 100; author++)
@@ -531,5 +520,5 @@ int main(void)
         cmocka_unit_test(test_failed_allocation_changes_nothing),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

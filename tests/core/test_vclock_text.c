@@ -73,7 +73,7 @@ static int find_name(void *context, const char *name, size_t size, uint32_t *ret
 /* n1 to n4 are 11 to 14, in an order of numbers that is not that of names. */
 static struct directory directory_of_test(void)
 {
-    struct directory directory = {0};
+    struct directory directory = {};
 
     add_row(&directory, "n1", 2, 14);
     add_row(&directory, "n2", 2, 13);
@@ -111,11 +111,11 @@ struct entry {
     uint64_t counter;
 };
 
-enum { ENTRIES = 6 };
+constexpr int ENTRIES = 6;
 
 static struct gossip_vclock clock_of(const struct entry entries[ENTRIES])
 {
-    struct gossip_vclock clock = {0};
+    struct gossip_vclock clock = {};
 
     for (size_t i = 0; i < ENTRIES && entries[i].author != 0; i++)
         assert_int_equal(gossip_vclock_set(&clock, entries[i].author, entries[i].counter),
@@ -128,14 +128,14 @@ typedef int write_function(const struct gossip_vclock *clock, gossip_vclock_name
 typedef int read_function(struct gossip_vclock *clock, const char *text, size_t size,
                           gossip_vclock_find *find, void *context, size_t *ret_where);
 
-static void test_written(void **state)
+static void test_written(void **)
 {
     static const struct {
         struct entry entries[ENTRIES];
         const char *text; /* NULL: INVALID. */
         const char *json;
     } cases[] = {
-        {{{0}}, "{}", "{}"},
+        {{{}}, "{}", "{}"},
         {{{14, 3}, {13, 1}}, "{n1:3 n2:1}", "{\"n1\":3,\"n2\":1}"},
         {{{11, 1}, {12, 2}, {13, 3}, {14, 4}},
          "{n1:4 n2:3 n3:2 n4:1}",
@@ -145,29 +145,28 @@ static void test_written(void **state)
          "{n:3 n1:1 n10:4 n2:2}",
          "{\"n\":3,\"n1\":1,\"n10\":4,\"n2\":2}"},
         {{{14, GOSSIP_COUNTER_MAX}}, "{n1:4611686018427387904}", "{\"n1\":4611686018427387904}"},
-        {{{20, 1}}, NULL, "{\"\":1}"},
-        {{{21, 1}}, NULL, "{\"\\\"\\\\/\\b\\f\\n\\r\\t\":1}"},
-        {{{22, 1}}, NULL, "{\"\\u0000\\u001f\x7f\":1}"},
+        {{{20, 1}}, nullptr, "{\"\":1}"},
+        {{{21, 1}}, nullptr, "{\"\\\"\\\\/\\b\\f\\n\\r\\t\":1}"},
+        {{{22, 1}}, nullptr, "{\"\\u0000\\u001f\x7f\":1}"},
         {{{23, 1}},
          "{\xc3\xa9\xe2\x82\xac\xf0\x9f\x98\x80:1}",
          "{\"\xc3\xa9\xe2\x82\xac\xf0\x9f\x98\x80\":1}"},
         {{{24, 1}}, "{" NAME_95 ":1}", "{\"" NAME_95 "\":1}"},
-        {{{25, 1}}, NULL, NULL},          /* Too long. */
-        {{{14, 1}, {29, 1}}, NULL, NULL}, /* Two of one name. */
-        {{{28, 1}}, "{\xff:1}", NULL},
-        {{{30, 1}}, NULL, "{\"a b\":1}"},
-        {{{31, 1}}, NULL, "{\"a,b\":1}"},
-        {{{32, 1}}, NULL, "{\"a:b\":1}"},
-        {{{33, 1}}, NULL, "{\"a{b\":1}"},
-        {{{34, 1}}, NULL, "{\"a}b\":1}"},
-        {{{35, 1}}, NULL, "{\"a\x7f\":1}"},
-        {{{36, 1}}, NULL, "{\"a\\tb\":1}"},
-        {{{37, 1}}, "{\xed\xa0\x80:1}", NULL},
-        {{{38, 1}}, "{e\xc3:1}", NULL},
+        {{{25, 1}}, nullptr, nullptr},          /* Too long. */
+        {{{14, 1}, {29, 1}}, nullptr, nullptr}, /* Two of one name. */
+        {{{28, 1}}, "{\xff:1}", nullptr},
+        {{{30, 1}}, nullptr, "{\"a b\":1}"},
+        {{{31, 1}}, nullptr, "{\"a,b\":1}"},
+        {{{32, 1}}, nullptr, "{\"a:b\":1}"},
+        {{{33, 1}}, nullptr, "{\"a{b\":1}"},
+        {{{34, 1}}, nullptr, "{\"a}b\":1}"},
+        {{{35, 1}}, nullptr, "{\"a\x7f\":1}"},
+        {{{36, 1}}, nullptr, "{\"a\\tb\":1}"},
+        {{{37, 1}}, "{\xed\xa0\x80:1}", nullptr},
+        {{{38, 1}}, "{e\xc3:1}", nullptr},
     };
     struct directory directory = directory_of_test();
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct gossip_vclock clock = clock_of(cases[i].entries);
 
@@ -178,9 +177,9 @@ static void test_written(void **state)
             char *text = &untouched;
             int error = write(&clock, show_name, &directory, &text);
 
-            if (error != (expected == NULL ? GOSSIP_ERR_INVALID : GOSSIP_OK))
+            if (error != (expected == nullptr ? GOSSIP_ERR_INVALID : GOSSIP_OK))
                 fail_msg("case %zu, json %d: %s", i, json, gossip_strerror(error));
-            if (expected == NULL) {
+            if (expected == nullptr) {
                 assert_ptr_equal(text, &untouched);
                 continue;
             }
@@ -191,13 +190,12 @@ static void test_written(void **state)
     }
 }
 
-static void test_error_of_name(void **state)
+static void test_error_of_name(void **)
 {
     struct directory directory = directory_of_test();
     struct gossip_vclock clock = clock_of((struct entry[ENTRIES]){{14, 1}, {99, 1}});
     char *text;
 
-    (void)state;
     assert_int_equal(gossip_vclock_to_text(&clock, show_name, &directory, &text),
                      GOSSIP_ERR_NOT_FOUND);
     assert_int_equal(gossip_vclock_to_json(&clock, show_name, &directory, &text),
@@ -240,7 +238,7 @@ static void check_readings(read_function *read, const struct reading *cases, siz
             assert_true(where == SIZE_MAX);
         if (gossip_vclock_compare(&clock, error < 0 ? &before : &expected) != GOSSIP_EQUAL)
             fail_msg("'%s': another clock", cases[i].text);
-        assert_int_equal(read(&clock, bytes, size, find_name, &directory, NULL), error);
+        assert_int_equal(read(&clock, bytes, size, find_name, &directory, nullptr), error);
         free(bytes);
         gossip_vclock_clear(&clock);
         gossip_vclock_clear(&before);
@@ -253,18 +251,18 @@ static void check_readings(read_function *read, const struct reading *cases, siz
 #define LIMIT     GOSSIP_ERR_LIMIT
 #define NOT_FOUND GOSSIP_ERR_NOT_FOUND
 
-static void test_text_read(void **state)
+static void test_text_read(void **)
 {
     static const struct reading cases[] = {
-        {"", OK, 0, {{0}}},
-        {"{}", OK, 0, {{0}}},
-        {"  {  }  ", OK, 0, {{0}}},
+        {"", OK, 0, {{}}},
+        {"{}", OK, 0, {{}}},
+        {"  {  }  ", OK, 0, {{}}},
         {"{n1:3 n2:1}", OK, 0, {{14, 3}, {13, 1}}},
         {"{n2:1 n1:3}", OK, 0, {{14, 3}, {13, 1}}},
         {"n1:3 n2:1", OK, 0, {{14, 3}, {13, 1}}},
         {"n1:3,n2:1", OK, 0, {{14, 3}, {13, 1}}},
         {" {   n1:3  ,  n2:1   n3:2 } ", OK, 0, {{14, 3}, {13, 1}, {12, 2}}},
-        {"n1:0", OK, 0, {{0}}},
+        {"n1:0", OK, 0, {{}}},
         {"{n1:0 n2:5}", OK, 0, {{13, 5}}},
         {"same-as-n4:2", OK, 0, {{11, 2}}},
         {"n1:4611686018427387904", OK, 0, {{14, GOSSIP_COUNTER_MAX}}},
@@ -320,18 +318,17 @@ static void test_text_read(void **state)
         {NAME_96 ":2", INVALID, 95},
     };
 
-    (void)state;
     check_readings(gossip_vclock_from_text, cases, sizeof(cases) / sizeof(cases[0]));
 }
 
-static void test_json_read(void **state)
+static void test_json_read(void **)
 {
     static const struct reading cases[] = {
-        {"{}", OK, 0, {{0}}},
-        {" \t\r\n{ \t\r\n} \t\r\n", OK, 0, {{0}}},
+        {"{}", OK, 0, {{}}},
+        {" \t\r\n{ \t\r\n} \t\r\n", OK, 0, {{}}},
         {"{\"n1\":3,\"n2\":1}", OK, 0, {{14, 3}, {13, 1}}},
         {" { \"n2\" : 1 ,\n\"n1\"\t:\r3 } ", OK, 0, {{14, 3}, {13, 1}}},
-        {"{\"n1\":0}", OK, 0, {{0}}},
+        {"{\"n1\":0}", OK, 0, {{}}},
         {"{\"n1\":4611686018427387904}", OK, 0, {{14, GOSSIP_COUNTER_MAX}}},
         {"{\"n1\":9007199254740993}", OK, 0, {{14, (UINT64_C(1) << 53) + 1}}},
         {"{\"\\u006e\\u0031\":3}", OK, 0, {{14, 3}}},
@@ -413,20 +410,18 @@ static void test_json_read(void **state)
         {"{\"" NAME_96 "\":1}", INVALID, 97},
     };
 
-    (void)state;
     check_readings(gossip_vclock_from_json, cases, sizeof(cases) / sizeof(cases[0]));
 }
 
 /* A NUL ends neither notation. */
-static void test_nul(void **state)
+static void test_nul(void **)
 {
     static const char text[] = "n1:1\0n2:1";
     static const char json[] = "{\"n1\":1}\0";
     struct directory directory = directory_of_test();
-    struct gossip_vclock clock = {0};
+    struct gossip_vclock clock = {};
     size_t where;
 
-    (void)state;
     assert_int_equal(
         gossip_vclock_from_text(&clock, text, sizeof(text) - 1, find_name, &directory, &where),
         INVALID);
@@ -481,9 +476,9 @@ static void check_round_trip(bool json)
     uint64_t seed = random_start();
 
     for (int i = 0; i < 400; i++) {
-        struct directory directory = {0};
-        struct gossip_vclock clock = {0};
-        struct gossip_vclock back = {0};
+        struct directory directory = {};
+        struct gossip_vclock clock = {};
+        struct gossip_vclock back = {};
         char names[20][GOSSIP_VCLOCK_NAME_MAX];
         size_t count = random_below(&seed, 20);
         char *text;
@@ -514,7 +509,8 @@ static void check_round_trip(bool json)
                              GOSSIP_OK);
         }
         assert_int_equal(write(&clock, show_name, &directory, &text), GOSSIP_OK);
-        assert_int_equal(read(&back, text, strlen(text), find_name, &directory, NULL), GOSSIP_OK);
+        assert_int_equal(read(&back, text, strlen(text), find_name, &directory, nullptr),
+                         GOSSIP_OK);
         assert_int_equal(gossip_vclock_compare(&clock, &back), GOSSIP_EQUAL);
         assert_int_equal(write(&back, show_name, &directory, &again), GOSSIP_OK);
         assert_string_equal(text, again);
@@ -522,7 +518,7 @@ static void check_round_trip(bool json)
         /* Cut off anywhere, it is no clock: the brace is missing. */
         for (size_t cut = 0; cut < strlen(text); cut++) {
             if (cut > 0 || json)
-                assert_int_not_equal(read(&back, text, cut, find_name, &directory, NULL),
+                assert_int_not_equal(read(&back, text, cut, find_name, &directory, nullptr),
                                      GOSSIP_OK);
         }
         assert_int_equal(gossip_vclock_compare(&clock, &back), GOSSIP_EQUAL);
@@ -533,20 +529,18 @@ static void check_round_trip(bool json)
     }
 }
 
-static void test_text_round_trip(void **state)
+static void test_text_round_trip(void **)
 {
-    (void)state;
     check_round_trip(false);
 }
 
-static void test_json_round_trip(void **state)
+static void test_json_round_trip(void **)
 {
-    (void)state;
     check_round_trip(true);
 }
 
 /* Whatever stands there: a clock, or an error at a byte of it or at its end. */
-static void test_any_bytes(void **state)
+static void test_any_bytes(void **)
 {
     static const char *const pieces[] = {"{",  "}",    "\"",   "n1", "n2",   ":",
                                          ",",  " ",    "1",    "0",  "\\u",  "d83d",
@@ -555,9 +549,8 @@ static void test_any_bytes(void **state)
     uint64_t seed = random_start();
     size_t read_whole = 0;
 
-    (void)state;
     for (int i = 0; i < 100000; i++) {
-        struct gossip_vclock clock = {0};
+        struct gossip_vclock clock = {};
         char text[64] = "";
         size_t count = random_below(&seed, 10);
         read_function *read = i % 2 ? gossip_vclock_from_json : gossip_vclock_from_text;
@@ -576,7 +569,7 @@ static void test_any_bytes(void **state)
     assert_true(read_whole > 100);
 }
 
-static void test_failed_allocation_changes_nothing(void **state)
+static void test_failed_allocation_changes_nothing(void **)
 {
     static const char *const texts[] = {
         "{n1:1 n2:2 n3:3 n4:4}",
@@ -584,26 +577,25 @@ static void test_failed_allocation_changes_nothing(void **state)
     };
     struct directory directory = directory_of_test();
 
-    (void)state;
     for (int json = 0; json <= 1; json++) {
         write_function *write = json ? gossip_vclock_to_json : gossip_vclock_to_text;
         read_function *read = json ? gossip_vclock_from_json : gossip_vclock_from_text;
-        struct gossip_vclock clock = {0};
+        struct gossip_vclock clock = {};
         char untouched;
         char *text = &untouched;
         size_t before = allocation_count;
         size_t needed;
 
         assert_int_equal(
-            read(&clock, texts[json], strlen(texts[json]), find_name, &directory, NULL), OK);
+            read(&clock, texts[json], strlen(texts[json]), find_name, &directory, nullptr), OK);
         needed = allocation_count - before;
         assert_true(needed >= 3); /* Entries, and both arrays of the clock. */
         for (size_t nth = 1; nth <= needed; nth++) {
-            struct gossip_vclock other = {0};
+            struct gossip_vclock other = {};
 
             allocation_fail(nth);
             assert_int_equal(
-                read(&other, texts[json], strlen(texts[json]), find_name, &directory, NULL),
+                read(&other, texts[json], strlen(texts[json]), find_name, &directory, nullptr),
                 GOSSIP_ERR_NOMEM);
             assert_int_equal(other.count, 0);
             gossip_vclock_clear(&other);
@@ -641,5 +633,5 @@ int main(void)
         cmocka_unit_test(test_failed_allocation_changes_nothing),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

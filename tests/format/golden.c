@@ -111,7 +111,7 @@ void meeting_hello(struct meeting *meeting, uint8_t ret_token[GOSSIP_TOKEN_SIZE]
 {
     static struct wire_arena arena;
     struct greeting greeting;
-    struct gossip_datagram welcome = {0};
+    struct gossip_datagram welcome = {};
     size_t size;
     const uint8_t *data = vectors_get(meeting->hello, "hello.datagram", &size);
 
@@ -142,7 +142,7 @@ void meeting_prove(struct meeting *meeting, const uint8_t token[GOSSIP_TOKEN_SIZ
     uint8_t message[GOSSIP_PLAIN_MAX];
     size_t size;
 
-    digest_roots(gossip_crypto_sodium(), zeros, (uint8_t[GOSSIP_HASH_SIZE]){0},
+    digest_roots(gossip_crypto_sodium(), zeros, (uint8_t[GOSSIP_HASH_SIZE]){},
                  meeting->node->records.hash, &roots);
     size = wire_encode_digest(&digest, message, sizeof(message));
     assert_int_equal(meeting_tell(meeting, MESSAGE_DIGEST, message, size),

@@ -15,7 +15,8 @@
 #include <string.h>
 #include <cmocka.h>
 
-enum { PAYLOAD = 400000, HEADER = 40 };
+constexpr int PAYLOAD = 400000;
+constexpr int HEADER = 40;
 
 struct bytes {
     uint8_t *data;
@@ -87,7 +88,7 @@ static void publish(struct node *node, const void *data, size_t size)
 static struct bytes export(struct node *node)
 {
     struct gossip_export *archive;
-    struct bytes bytes = {0};
+    struct bytes bytes = {};
     const uint8_t *part;
     size_t size;
     int result;
@@ -171,9 +172,9 @@ static void test_there_and_back(void **state)
                      GOSSIP_OK);
     assert_int_equal(imported.events, 1);
     assert_int_equal(imported.waiting + imported.refused, 0);
-    assert_int_equal(gossip_verify(first.gossip, NULL, NULL, NULL), GOSSIP_OK);
+    assert_int_equal(gossip_verify(first.gossip, nullptr, nullptr, nullptr), GOSSIP_OK);
     publish(&first, "and on", 6);
-    assert_int_equal(gossip_verify(first.gossip, NULL, NULL, NULL), GOSSIP_OK);
+    assert_int_equal(gossip_verify(first.gossip, nullptr, nullptr, nullptr), GOSSIP_OK);
     free(bytes.data);
     free(payload);
     destroy_node(&first);
@@ -299,20 +300,20 @@ static void take_unsealed(const struct family *family, enum voucher voucher)
                               .last = 1,
                               .previous = nothing,
                               .stream = {stream, sizeof(stream)}};
-    struct archive_writer writer = {0};
+    struct archive_writer writer = {};
     struct node node = make_node(family->first);
     struct gossip_imported imported;
     struct gossip_archive archive;
     struct eviction eviction;
-    struct bytes bytes = {0};
-    struct chain chain = {0};
+    struct bytes bytes = {};
+    struct chain chain = {};
     struct proof_half half;
     struct frame frame;
 
     assert_true(frame_read(stream + 1, sizeof(stream) - 1, &frame));
     chain_advance(&chain, crypto, &owner, stream + 1, sizeof(stream) - 1, &frame);
     memcpy(last.hash, chain.hash, sizeof(last.hash));
-    eviction_make(crypto, &(struct signer){author->cluster, NULL, family->cluster->secret},
+    eviction_make(crypto, &(struct signer){author->cluster, nullptr, family->cluster->secret},
                   author->key, &last, 1, &eviction);
     assert_int_equal(archive_write_header(&writer, crypto, author->cluster), GOSSIP_OK);
     append(&bytes, &writer);

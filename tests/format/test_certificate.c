@@ -43,7 +43,7 @@ static void check_equal(const struct certificate *a, const struct certificate *b
     assert_memory_equal(a->bytes, b->bytes, a->size);
 }
 
-static void test_names(void **state)
+static void test_names(void **)
 {
     static const struct {
         const char *name;
@@ -66,7 +66,6 @@ static void test_names(void **state)
         {"caf\xc3\xa9", false},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
         assert_int_equal(name_is_valid(cases[i].name, strlen(cases[i].name)), cases[i].is_valid);
     assert_false(name_is_valid("a\0b", 3));
@@ -74,7 +73,7 @@ static void test_names(void **state)
         char name = (char)c;
         bool is_valid = c > 0 && strchr("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
                                         "0123456789._-",
-                                        c) != NULL;
+                                        c) != nullptr;
 
         assert_int_equal(name_is_valid(&name, 1), is_valid);
     }
@@ -116,7 +115,7 @@ static void check_golden(const struct vectors *vectors, const char *name,
                             GOSSIP_KEY_SIZE);
 }
 
-static void test_golden(void **state)
+static void test_golden(void **)
 {
     struct vectors *vectors = vectors_open("certificate");
     const uint8_t *cluster = vectors_fixed(vectors, "cluster.key", GOSSIP_KEY_SIZE);
@@ -127,17 +126,16 @@ static void test_golden(void **state)
     uint8_t secret[GOSSIP_SECRET_SIZE];
     uint8_t key[GOSSIP_KEY_SIZE];
 
-    (void)state;
     check_golden(vectors, "alice", &alice);
     check_golden(vectors, "bob", &bob);
     check_golden(vectors, "carol", &carol);
-    assert_true(certificate_verify(crypto, &(struct keyring){cluster}, &alice, NULL));
-    assert_true(certificate_verify(crypto, &(struct keyring){cluster}, &carol, NULL));
+    assert_true(certificate_verify(crypto, &(struct keyring){cluster}, &alice, nullptr));
+    assert_true(certificate_verify(crypto, &(struct keyring){cluster}, &carol, nullptr));
     assert_true(certificate_verify(crypto, &(struct keyring){cluster}, &bob, &alice));
 
     /* And we make the same ones. */
     crypto->key_pair(vectors_fixed(vectors, "cluster.seed", GOSSIP_SEED_SIZE), key, secret);
-    certificate_make(crypto, &(struct signer){cluster, NULL, secret}, alice.key, alice.name,
+    certificate_make(crypto, &(struct signer){cluster, nullptr, secret}, alice.key, alice.name,
                      alice.rights, &made);
     check_equal(&made, &alice);
     crypto->key_pair(vectors_fixed(vectors, "alice.seed", GOSSIP_SEED_SIZE), key, secret);
@@ -148,7 +146,7 @@ static void test_golden(void **state)
 }
 
 /* What is made is read, at all lengths, and only a prefix makes it longer. */
-static void test_round_trip(void **state)
+static void test_round_trip(void **)
 {
     static const char *const names[] = {"a", "a-longer.name", LONGEST_NAME};
     static const uint32_t rights[] = {0, 1, 2, 3, 127, 128, UINT32_MAX};
@@ -157,7 +155,6 @@ static void test_round_trip(void **state)
     const struct pair issuer = pair_of(3);
     size_t longest = 0;
 
-    (void)state;
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
         for (size_t j = 0; j < 2 * sizeof(rights) / sizeof(rights[0]); j++) {
             bool has_issuer = j % 2 == 1;
@@ -165,7 +162,7 @@ static void test_round_trip(void **state)
             struct certificate read;
 
             certificate_make(crypto,
-                             &(struct signer){cluster.key, has_issuer ? issuer.key : NULL,
+                             &(struct signer){cluster.key, has_issuer ? issuer.key : nullptr,
                                               has_issuer ? issuer.secret : cluster.secret},
                              node.key, names[i], rights[j / 2], &made);
             assert_true(certificate_read(crypto, made.bytes, made.size, &read));
@@ -178,29 +175,30 @@ static void test_round_trip(void **state)
     assert_int_equal(longest + 2 + NAME_AND_PREFIX_MAX - GOSSIP_NAME_MAX, CERTIFICATE_MAX);
 }
 
-static void test_damaged(void **state)
+static void test_damaged(void **)
 {
     const struct pair cluster = pair_of(1);
     const struct pair node = pair_of(2);
     struct certificate made;
     struct certificate read;
-    uint8_t bytes[CERTIFICATE_MAX + 1] = {0};
+    uint8_t bytes[CERTIFICATE_MAX + 1] = {};
 
-    (void)state;
-    certificate_make(crypto, &(struct signer){cluster.key, NULL, cluster.secret}, node.key,
+    certificate_make(crypto, &(struct signer){cluster.key, nullptr, cluster.secret}, node.key,
                      "some-name", 3, &made);
     memcpy(bytes, made.bytes, made.size);
     for (size_t bit = 0; bit < 8 * made.size; bit++) {
         bytes[bit / 8] ^= (uint8_t)(1 << bit % 8);
         if (certificate_read(crypto, bytes, made.size, &read)) {
-            assert_false(certificate_verify(crypto, &(struct keyring){cluster.key}, &read, NULL));
+            assert_false(
+                certificate_verify(crypto, &(struct keyring){cluster.key}, &read, nullptr));
             assert_memory_not_equal(read.id, made.id, GOSSIP_HASH_SIZE);
         }
         bytes[bit / 8] ^= (uint8_t)(1 << bit % 8);
     }
     for (size_t size = 0; size <= sizeof(bytes); size++) {
         if (size != made.size && certificate_read(crypto, bytes, size, &read))
-            assert_false(certificate_verify(crypto, &(struct keyring){cluster.key}, &read, NULL));
+            assert_false(
+                certificate_verify(crypto, &(struct keyring){cluster.key}, &read, nullptr));
     }
     for (int type = 0; type < 256; type++) {
         bytes[0] = (uint8_t)type;
@@ -210,7 +208,7 @@ static void test_damaged(void **state)
 }
 
 /* A record whose signature is right and whose name is not. */
-static void test_a_name_that_is_none(void **state)
+static void test_a_name_that_is_none(void **)
 {
     const struct pair node = pair_of(2);
     struct wire_certificate message = {
@@ -219,7 +217,6 @@ static void test_a_name_that_is_none(void **state)
     uint8_t bytes[CERTIFICATE_MAX] = {GOSSIP_SIGNED_CERTIFICATE};
     size_t size = wire_encode_certificate(&message, bytes + 1, sizeof(bytes) - 65);
 
-    (void)state;
     assert_true(size > 0);
     assert_false(certificate_read(crypto, bytes, 1 + size + GOSSIP_SIGNATURE_SIZE, &read));
     message.name.data = (const uint8_t *)"ab";
@@ -228,7 +225,7 @@ static void test_a_name_that_is_none(void **state)
 }
 
 /* Who may sign whom. */
-static void test_issuers(void **state)
+static void test_issuers(void **)
 {
     const struct pair cluster = pair_of(1);
     const struct pair other_cluster = pair_of(2);
@@ -250,17 +247,16 @@ static void test_issuers(void **state)
     struct certificate mislabelled;
     struct certificate for_other_cluster;
 
-    (void)state;
-    certificate_make(crypto, &(struct signer){cluster.key, NULL, cluster.secret}, admitter.key,
+    certificate_make(crypto, &(struct signer){cluster.key, nullptr, cluster.secret}, admitter.key,
                      "admitter", GOSSIP_RIGHT_ADMIT, &of_admitter);
-    certificate_make(crypto, &(struct signer){cluster.key, NULL, cluster.secret}, evicter.key,
+    certificate_make(crypto, &(struct signer){cluster.key, nullptr, cluster.secret}, evicter.key,
                      "evicter", ~(uint32_t)GOSSIP_RIGHT_ADMIT, &of_evicter);
     certificate_make(crypto, &(struct signer){cluster.key, admitter.key, admitter.secret},
                      second.key, "second", GOSSIP_RIGHT_ADMIT, &of_second);
     certificate_make(crypto, &(struct signer){cluster.key, admitter.key, cluster.secret},
                      second.key, "second", GOSSIP_RIGHT_ADMIT, &of_second_by_cluster);
-    certificate_make(crypto, &(struct signer){cluster.key, NULL, cluster.secret}, node.key, "node",
-                     0, &direct);
+    certificate_make(crypto, &(struct signer){cluster.key, nullptr, cluster.secret}, node.key,
+                     "node", 0, &direct);
     certificate_make(crypto, &(struct signer){cluster.key, admitter.key, admitter.secret}, node.key,
                      "node", 0, &by_admitter);
     certificate_make(crypto, &(struct signer){cluster.key, evicter.key, evicter.secret}, node.key,
@@ -269,12 +265,12 @@ static void test_issuers(void **state)
                      "node", 0, &by_second);
     certificate_make(crypto, &(struct signer){cluster.key, node.key, node.secret}, node.key, "node",
                      3, &by_itself);
-    certificate_make(crypto, &(struct signer){other_cluster.key, NULL, other_cluster.secret},
+    certificate_make(crypto, &(struct signer){other_cluster.key, nullptr, other_cluster.secret},
                      second.key, "second", 3, &of_stranger);
     certificate_make(crypto, &(struct signer){cluster.key, second.key, second.secret}, node.key,
                      "node", 0, &by_stranger);
-    certificate_make(crypto, &(struct signer){cluster.key, NULL, admitter.secret}, node.key, "node",
-                     0, &mislabelled);
+    certificate_make(crypto, &(struct signer){cluster.key, nullptr, admitter.secret}, node.key,
+                     "node", 0, &mislabelled);
     certificate_make(crypto, &(struct signer){other_cluster.key, admitter.key, admitter.secret},
                      node.key, "node", 0, &for_other_cluster);
     {
@@ -284,11 +280,11 @@ static void test_issuers(void **state)
             const struct certificate *issuer;
             bool is_good;
         } cases[] = {
-            {"the cluster's own", &direct, NULL, true},
+            {"the cluster's own", &direct, nullptr, true},
             {"the cluster's own, with an issuer beside", &direct, &of_admitter, true},
             {"a chain of one", &by_admitter, &of_admitter, true},
-            {"the issuer", &of_admitter, NULL, true},
-            {"the issuer missing", &by_admitter, NULL, false},
+            {"the issuer", &of_admitter, nullptr, true},
+            {"the issuer missing", &by_admitter, nullptr, false},
             {"another issuer", &by_admitter, &of_evicter, false},
             {"an issuer with every right but that", &by_evicter, &of_evicter, false},
             {"a chain of two", &by_second, &of_second, false},
@@ -297,7 +293,7 @@ static void test_issuers(void **state)
             {"a node that admits itself", &by_itself, &by_itself, false},
             {"itself, of the cluster", &by_itself, &direct, false},
             {"an issuer of another cluster", &by_stranger, &of_stranger, false},
-            {"a node that signs for the cluster", &mislabelled, NULL, false},
+            {"a node that signs for the cluster", &mislabelled, nullptr, false},
             {"the same, with its certificate", &mislabelled, &of_admitter, false},
             {"made for another cluster", &for_other_cluster, &of_admitter, false},
         };
@@ -308,16 +304,17 @@ static void test_issuers(void **state)
                 fail_msg("%s", cases[i].what);
         }
     }
-    assert_false(certificate_verify(crypto, &(struct keyring){other_cluster.key}, &direct, NULL));
+    assert_false(
+        certificate_verify(crypto, &(struct keyring){other_cluster.key}, &direct, nullptr));
     assert_false(certificate_verify(crypto, &(struct keyring){other_cluster.key}, &by_admitter,
                                     &of_admitter));
 }
 
 /* A key unfit for a member is refused, however well signed. */
-static void test_unfit_keys(void **state)
+static void test_unfit_keys(void **)
 {
     static const uint8_t unfit[][GOSSIP_KEY_SIZE] = {
-        {0}, /* Of order 4. */
+        {},  /* Of order 4. */
         {1}, /* The identity. */
         {2}, /* On no point of the curve. */
         {0xec, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff,
@@ -327,12 +324,11 @@ static void test_unfit_keys(void **state)
     const struct pair cluster = pair_of(1);
     struct certificate certificate;
 
-    (void)state;
     for (size_t i = 0; i < sizeof(unfit) / sizeof(unfit[0]); i++) {
-        certificate_make(crypto, &(struct signer){cluster.key, NULL, cluster.secret}, unfit[i],
+        certificate_make(crypto, &(struct signer){cluster.key, nullptr, cluster.secret}, unfit[i],
                          "unfit", GOSSIP_RIGHT_ADMIT, &certificate);
         assert_false(
-            certificate_verify(crypto, &(struct keyring){cluster.key}, &certificate, NULL));
+            certificate_verify(crypto, &(struct keyring){cluster.key}, &certificate, nullptr));
     }
 }
 
@@ -344,7 +340,7 @@ static bool is_not_refused(const uint8_t key[GOSSIP_KEY_SIZE])
 }
 
 /* Both keys of a chain are asked about: of an unfit one, signatures may mean anything. */
-static void test_keys_are_asked_about(void **state)
+static void test_keys_are_asked_about(void **)
 {
     const struct pair cluster = pair_of(1);
     const struct pair issuer = pair_of(2);
@@ -354,9 +350,8 @@ static void test_keys_are_asked_about(void **state)
     struct certificate of_issuer;
     struct certificate of_node;
 
-    (void)state;
     strict.key_valid = is_not_refused;
-    certificate_make(crypto, &(struct signer){cluster.key, NULL, cluster.secret}, issuer.key,
+    certificate_make(crypto, &(struct signer){cluster.key, nullptr, cluster.secret}, issuer.key,
                      "issuer", GOSSIP_RIGHT_ADMIT, &of_issuer);
     certificate_make(crypto, &(struct signer){cluster.key, issuer.key, issuer.secret}, node.key,
                      "node", 0, &of_node);
@@ -366,7 +361,7 @@ static void test_keys_are_asked_about(void **state)
     assert_false(certificate_verify(&strict, &(struct keyring){cluster.key}, &of_node, &of_issuer));
     memcpy(refused_key, issuer.key, GOSSIP_KEY_SIZE);
     assert_false(certificate_verify(&strict, &(struct keyring){cluster.key}, &of_node, &of_issuer));
-    assert_false(certificate_verify(&strict, &(struct keyring){cluster.key}, &of_issuer, NULL));
+    assert_false(certificate_verify(&strict, &(struct keyring){cluster.key}, &of_issuer, nullptr));
 }
 
 int main(void)
@@ -383,5 +378,5 @@ int main(void)
     };
 
     crypto = gossip_crypto_sodium();
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

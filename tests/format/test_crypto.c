@@ -9,7 +9,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-enum { BYTES_MAX = 1024 };
+constexpr int BYTES_MAX = 1024;
 
 struct bytes {
     uint8_t data[BYTES_MAX];
@@ -68,7 +68,7 @@ static void read_file(const char *name, char *text, size_t capacity)
 
     snprintf(path, sizeof(path), "%s/%s", VECTORS_DIR, name);
     file = fopen(path, "rb");
-    if (file == NULL)
+    if (file == nullptr)
         fail_msg("cannot open %s", path);
     size = fread(text, 1, capacity - 1, file);
     assert_true(feof(file));
@@ -101,7 +101,7 @@ static size_t read_vectors(const char *name, struct vector *vectors, size_t capa
     size_t count = 0;
 
     read_file(name, text, sizeof(text));
-    while (strstr(at, "\"message\"") != NULL) {
+    while (strstr(at, "\"message\"") != nullptr) {
         assert_true(count < capacity);
         vectors[count].message = take_member(&at, "message");
         vectors[count].key = take_member(&at, "pub_key");
@@ -141,7 +141,7 @@ static void check_golden(const char *name, const struct golden *golden, size_t c
     }
 }
 
-static void test_speccheck(void **state)
+static void test_speccheck(void **)
 {
     static const struct golden golden[12] = {
         {false, REFUSED, "key and R of small order, S = 0"},
@@ -158,22 +158,20 @@ static void test_speccheck(void **state)
         {false, REFUSED, "key of small order and not canonical, hashed reduced"},
     };
 
-    (void)state;
     check_golden("ed25519-speccheck.json", golden, 12);
 }
 
-static void test_mixed_order_r(void **state)
+static void test_mixed_order_r(void **)
 {
     static const struct golden golden[1] = {
         {true, REFUSED, "fit key, R of mixed order"},
     };
 
-    (void)state;
     check_golden("ed25519-mixed-order-r.json", golden, 1);
 }
 
 /* The owner of a fit key made these on purpose: both equations hold with R as the identity. */
-static void test_identity_r(void **state)
+static void test_identity_r(void **)
 {
     static const char *const signatures[] = {
         /* y = 1 */
@@ -186,7 +184,6 @@ static void test_identity_r(void **state)
     struct bytes key = from_hex("3b6a27bcceb6a42d62a3a8d02a6f0d73653215771de243a63ac048a18b59da29");
     struct bytes message = from_hex("676f73736970206576656e74");
 
-    (void)state;
     assert_true(gossip_crypto_sodium()->key_valid(key.data));
     for (size_t i = 0; i < 2; i++) {
         struct bytes signature = from_hex(signatures[i]);
@@ -195,7 +192,7 @@ static void test_identity_r(void **state)
     }
 }
 
-static void test_unfit_keys(void **state)
+static void test_unfit_keys(void **)
 {
     static const char *const keys[] = {
         /* The eight points of small order, in each of their encodings. */
@@ -236,7 +233,6 @@ static void test_unfit_keys(void **state)
     uint8_t shared[32];
     uint8_t untouched[32];
 
-    (void)state;
     crypto->key_pair(seed, key, secret);
     assert_true(crypto->key_valid(key));
     memset(untouched, 0xa5, sizeof(untouched));
@@ -274,13 +270,12 @@ static const struct {
      "6594a7c15e9716ed28dc027beceea1ec40a"},
 };
 
-enum { RFC8032_COUNT = sizeof(rfc8032) / sizeof(rfc8032[0]) };
+constexpr int RFC8032_COUNT = sizeof(rfc8032) / sizeof(rfc8032[0]);
 
-static void test_rfc8032(void **state)
+static void test_rfc8032(void **)
 {
     const struct gossip_crypto *crypto = gossip_crypto_sodium();
 
-    (void)state;
     for (size_t i = 0; i < RFC8032_COUNT; i++) {
         struct bytes seed = from_hex_of_size(rfc8032[i].seed, GOSSIP_SEED_SIZE);
         struct bytes expected_key = from_hex_of_size(rfc8032[i].key, GOSSIP_KEY_SIZE);
@@ -301,12 +296,11 @@ static void test_rfc8032(void **state)
 
 /* S and S + L satisfy the same equation; only the lesser counts, or one event would have two
  * seals. */
-static void test_s_plus_order(void **state)
+static void test_s_plus_order(void **)
 {
     struct bytes order =
         from_hex("edd3f55c1a631258d69cf7a2def9de1400000000000000000000000000000010");
 
-    (void)state;
     for (size_t i = 0; i < RFC8032_COUNT; i++) {
         struct bytes key = from_hex(rfc8032[i].key);
         struct bytes message = from_hex(rfc8032[i].message);
@@ -323,13 +317,12 @@ static void test_s_plus_order(void **state)
     }
 }
 
-static void test_every_bit_of_a_signature_counts(void **state)
+static void test_every_bit_of_a_signature_counts(void **)
 {
     struct bytes key = from_hex(rfc8032[2].key);
     struct bytes message = from_hex(rfc8032[2].message);
     struct bytes signature = from_hex(rfc8032[2].signature);
 
-    (void)state;
     for (size_t bit = 0; bit < signature.size * 8; bit++) {
         signature.data[bit / 8] ^= (uint8_t)(1 << bit % 8);
         assert_false(verify(&signature, &message, &key));
@@ -345,7 +338,7 @@ static void test_every_bit_of_a_signature_counts(void **state)
 
 /* Hashes; expected values of Python's hashlib. */
 
-static void test_hash(void **state)
+static void test_hash(void **)
 {
     static const struct {
         size_t size; /* Of bytes i % 251. */
@@ -359,10 +352,9 @@ static void test_hash(void **state)
     uint8_t data[1000];
     uint8_t hash[GOSSIP_HASH_SIZE];
 
-    (void)state;
     crypto->hash(hash, &(struct gossip_piece){"abc", 3}, 1);
     assert_memory_equal(hash, abc.data, sizeof(hash));
-    crypto->hash(hash, (struct gossip_piece[]){{"a", 1}, {NULL, 0}, {"bc", 2}}, 3);
+    crypto->hash(hash, (struct gossip_piece[]){{"a", 1}, {nullptr, 0}, {"bc", 2}}, 3);
     assert_memory_equal(hash, abc.data, sizeof(hash));
 
     for (size_t i = 0; i < sizeof(data); i++)
@@ -378,11 +370,11 @@ static void test_hash(void **state)
             assert_memory_equal(hash, expected.data, sizeof(hash));
         }
     }
-    crypto->hash(hash, NULL, 0);
+    crypto->hash(hash, nullptr, 0);
     assert_memory_equal(hash, from_hex(cases[0].hash).data, sizeof(hash));
 }
 
-static void test_keyed_hash(void **state)
+static void test_keyed_hash(void **)
 {
     static const struct {
         size_t key_size; /* Of bytes 0, 1, 2 ... */
@@ -395,7 +387,6 @@ static void test_keyed_hash(void **state)
     };
     uint8_t key[64];
 
-    (void)state;
     for (size_t i = 0; i < sizeof(key); i++)
         key[i] = (uint8_t)i;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -412,7 +403,7 @@ static void test_keyed_hash(void **state)
 /* Boxes and streams. */
 
 /* draft-irtf-cfrg-xchacha-03, A.3.1. */
-static void test_box_known_answer(void **state)
+static void test_box_known_answer(void **)
 {
     static const char plain[] = "Ladies and Gentlemen of the class of '99: If I could offer you "
                                 "only one tip for the future, sunscreen would be it.";
@@ -425,7 +416,6 @@ static void test_box_known_answer(void **state)
         "383565d3fff921f9664c97637da9768812f615c68b13b52ec0875924c1c7987947deafd8780acf49");
     struct bytes cipher = {.size = sizeof(plain) - 1 + GOSSIP_BOX_TAG_SIZE};
 
-    (void)state;
     assert_int_equal(cipher.size, expected.size);
     gossip_crypto_sodium()->box_seal(cipher.data, (const uint8_t *)plain, sizeof(plain) - 1,
                                      header.data, header.size, nonce.data, key.data);
@@ -437,9 +427,9 @@ static void flip(uint8_t *data, size_t bit)
     data[bit / 8] ^= (uint8_t)(1 << bit % 8);
 }
 
-static void test_box_opens_unchanged_only(void **state)
+static void test_box_opens_unchanged_only(void **)
 {
-    enum { PLAIN_MAX = 40 };
+    constexpr int PLAIN_MAX = 40;
     const struct gossip_crypto *crypto = gossip_crypto_sodium();
     uint8_t key[32] = {7};
     uint8_t nonce[GOSSIP_BOX_NONCE_SIZE] = {9};
@@ -449,7 +439,6 @@ static void test_box_opens_unchanged_only(void **state)
     uint8_t opened[PLAIN_MAX];
     uint8_t untouched[PLAIN_MAX];
 
-    (void)state;
     for (size_t i = 0; i < sizeof(plain); i++)
         plain[i] = (uint8_t)(i * 3);
     memset(untouched, 0xa5, sizeof(untouched));
@@ -487,15 +476,14 @@ static void test_box_opens_unchanged_only(void **state)
     }
 }
 
-static void test_agree(void **state)
+static void test_agree(void **)
 {
-    enum { KEYS = 4 };
+    constexpr int KEYS = 4;
     const struct gossip_crypto *crypto = gossip_crypto_sodium();
     uint8_t keys[KEYS][GOSSIP_KEY_SIZE];
     uint8_t secrets[KEYS][GOSSIP_SECRET_SIZE];
     uint8_t shared[KEYS][KEYS][32];
 
-    (void)state;
     for (size_t i = 0; i < KEYS; i++) {
         uint8_t seed[GOSSIP_SEED_SIZE] = {(uint8_t)(i + 1)};
 
@@ -516,18 +504,17 @@ static void test_agree(void **state)
 
 /* RFC 8439, A.1, vector 1, and the place of the number in the nonce (A.1, vector 5, whose nonce
  * ends with 2). */
-static void test_stream(void **state)
+static void test_stream(void **)
 {
     struct bytes zero =
         from_hex("76b8e0ada0f13d90405d6ae55386bd28bdd219b8a08ded1aa836efcc8b770dc7"
                  "da41597c5157488d7724e03fb8d84a376a43b8f41518a11cc387b669b2ee6586");
     struct bytes two = from_hex("c2c64d378cd536374ae204b9ef933fcd1a8b2288b3dfa49672ab765b54ee27c7"
                                 "8a970e0e955c14f3a88e741b97c286f75f8fc299e8148362fa198a39531bed6d");
-    uint8_t key[32] = {0};
+    uint8_t key[32] = {};
     uint8_t bytes[64];
     uint8_t first[10];
 
-    (void)state;
     gossip_crypto_sodium()->stream(bytes, sizeof(bytes), key, 0);
     assert_memory_equal(bytes, zero.data, sizeof(bytes));
     gossip_crypto_sodium()->stream(bytes, sizeof(bytes), key, 2);
@@ -538,12 +525,11 @@ static void test_stream(void **state)
     assert_memory_not_equal(bytes, two.data, sizeof(bytes));
 }
 
-static void test_secrets(void **state)
+static void test_secrets(void **)
 {
-    static const uint8_t zeros[64] = {0};
+    static const uint8_t zeros[64] = {};
     uint8_t *secret = gossip_secret_alloc(64);
 
-    (void)state;
     assert_non_null(secret);
     memset(secret, 7, 64);
     assert_false(gossip_equal(secret, zeros, 64));
@@ -551,9 +537,9 @@ static void test_secrets(void **state)
     assert_true(gossip_equal(secret, zeros, 63));
     assert_false(gossip_equal(secret, zeros, 64));
     gossip_secret_free(secret);
-    gossip_secret_free(NULL);
-    gossip_wipe(NULL, 0);
-    assert_true(gossip_equal(NULL, NULL, 0));
+    gossip_secret_free(nullptr);
+    gossip_wipe(nullptr, 0);
+    assert_true(gossip_equal(nullptr, nullptr, 0));
     assert_null(gossip_secret_alloc(SIZE_MAX / 2));
 }
 
@@ -576,5 +562,5 @@ int main(void)
         cmocka_unit_test(test_secrets),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

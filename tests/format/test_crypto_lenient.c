@@ -15,17 +15,13 @@ int crypto_sign_verify_detached(const unsigned char *signature, const unsigned c
 
 static int library_answer;
 
-int crypto_sign_verify_detached(const unsigned char *signature, const unsigned char *data,
-                                unsigned long long size, const unsigned char *key)
+int crypto_sign_verify_detached(const unsigned char *, const unsigned char *, unsigned long long,
+                                const unsigned char *)
 {
-    (void)signature;
-    (void)data;
-    (void)size;
-    (void)key;
     return library_answer;
 }
 
-static void test_unfit_r_is_refused_where_the_library_takes_it(void **state)
+static void test_unfit_r_is_refused_where_the_library_takes_it(void **)
 {
     static const char *const unfit[] = {
         "05b8f7930469880a7e0cd7dd7ac7dbf4e13339b76f9c1214bb4a6f3f8c6e6fa8", /* Mixed order. */
@@ -40,7 +36,6 @@ static void test_unfit_r_is_refused_where_the_library_takes_it(void **state)
     uint8_t secret[GOSSIP_SECRET_SIZE];
     uint8_t signature[GOSSIP_SIGNATURE_SIZE];
 
-    (void)state;
     crypto->key_pair(seed, key, secret);
     crypto->sign(signature, "data", 4, secret);
     assert_true(crypto->verify(signature, "data", 4, key));
@@ -65,5 +60,5 @@ int main(void)
         cmocka_unit_test(test_unfit_r_is_refused_where_the_library_takes_it),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -14,12 +14,10 @@
 #include "tests/support/property.h"
 #include "tests/support/vectors.h"
 
-enum {
-    TAG_OFFSET = GOSSIP_HEADER_SIZE,
-    BODY_SIZE_OFFSET = TAG_OFFSET + 16,
-    BODY_OFFSET = BODY_SIZE_OFFSET + 2,
-    BOX_OVERHEAD = GOSSIP_BOX_HEADER_SIZE + GOSSIP_BOX_TAG_SIZE,
-};
+constexpr int TAG_OFFSET = GOSSIP_HEADER_SIZE;
+constexpr int BODY_SIZE_OFFSET = TAG_OFFSET + 16;
+constexpr int BODY_OFFSET = BODY_SIZE_OFFSET + 2;
+constexpr int BOX_OVERHEAD = GOSSIP_BOX_HEADER_SIZE + GOSSIP_BOX_TAG_SIZE;
 
 #define LONGEST_NAME "abcdefghijklmnopqrstuvwxyz.-_019"
 
@@ -114,18 +112,18 @@ static size_t write_greeting(const struct gossip_identity *from, enum datagram_k
 {
     struct wire_hello message = message_of(from, kind);
 
-    return greeting_write(crypto, from, kind, &message, kind == DATAGRAM_WELCOME ? to->node : NULL,
-                          ret_data);
+    return greeting_write(crypto, from, kind, &message,
+                          kind == DATAGRAM_WELCOME ? to->node : nullptr, ret_data);
 }
 
-static void test_kinds(void **state)
+static void test_kinds(void **)
 {
     static const struct {
         uint8_t header[GOSSIP_HEADER_SIZE];
         size_t size;
         enum gossip_verdict verdict;
     } cases[] = {
-        {{0}, 0, GOSSIP_DATAGRAM_SHORT},
+        {{}, 0, GOSSIP_DATAGRAM_SHORT},
         {{'g', 's', 'p', 1, 1}, 7, GOSSIP_DATAGRAM_SHORT},
         {{'g', 's', 'p', 1, 1}, 8, GOSSIP_DATAGRAM_SHORT},
         {{'g', 's', 'p', 1, 1}, 511, GOSSIP_DATAGRAM_SHORT},
@@ -156,7 +154,6 @@ static void test_kinds(void **state)
         {{'g', 's', 'p', 1, 3, 0, 0, 128}, 500, GOSSIP_DATAGRAM_NOT_GOSSIP},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         enum datagram_kind kind = (enum datagram_kind)99;
         /* Of the very size, so that a sanitizer sees who reads past it. */
@@ -249,7 +246,7 @@ static void test_greeting_sizes(void **state)
 {
     const struct world *world = *state;
     const uint8_t *receiver = world->bob->node;
-    uint8_t data[GOSSIP_HELLO_SIZE + 1] = {0};
+    uint8_t data[GOSSIP_HELLO_SIZE + 1] = {};
     size_t welcome_size = write_greeting(world->alice, DATAGRAM_WELCOME, world->bob, data);
 
     assert_true(welcome_size < GOSSIP_HELLO_SIZE);
@@ -299,12 +296,12 @@ static void test_greeting_fields(void **state)
             size_t size;
 
             if (!(fields & 1))
-                message.echo = NULL;
+                message.echo = nullptr;
             if (!(fields & 2))
-                message.token = NULL;
+                message.token = nullptr;
             message.has_counter = (fields & 4) != 0;
             size = greeting_write(crypto, world->alice, kind, &message,
-                                  kind == DATAGRAM_WELCOME ? world->bob->node : NULL, data);
+                                  kind == DATAGRAM_WELCOME ? world->bob->node : nullptr, data);
             assert_int_equal(judge(world, data, size, kind, world->bob->node),
                              is_good ? GOSSIP_DATAGRAM_ACCEPTED : GOSSIP_DATAGRAM_MALFORMED);
         }
@@ -348,7 +345,7 @@ static void test_longest_greeting(void **state)
     struct certificate longest;
     struct certificate issuers;
 
-    certificate_make(crypto, &(struct signer){world->cluster->key, NULL, world->cluster->secret},
+    certificate_make(crypto, &(struct signer){world->cluster->key, nullptr, world->cluster->secret},
                      issuer->key, LONGEST_NAME, UINT32_MAX, &issuers);
     certificate_make_limited(crypto,
                              &(struct signer){world->cluster->key, issuer->key, issuer->secret},
@@ -367,7 +364,7 @@ static void test_longest_greeting(void **state)
         message.boot_id = UINT64_MAX;
         message.counter = UINT64_MAX;
         size = greeting_write(crypto, world->alice, kind, &message,
-                              kind == DATAGRAM_WELCOME ? world->bob->node : NULL, data);
+                              kind == DATAGRAM_WELCOME ? world->bob->node : nullptr, data);
         assert_true(size <= GOSSIP_HELLO_SIZE);
         assert_int_equal(judge(world, data, size, kind, world->bob->node),
                          GOSSIP_DATAGRAM_ACCEPTED);
@@ -421,11 +418,11 @@ static void test_box_sizes(void **state)
 
 static void test_box_damaged(void **state)
 {
-    enum { PLAIN = 200 };
+    constexpr int PLAIN = 200;
     const struct world *world = *state;
     struct box_header header = header_of(world->alice, world->bob);
     uint8_t plain[PLAIN] = {1, 2, 3};
-    uint8_t data[GOSSIP_DATAGRAM_MAX] = {0};
+    uint8_t data[GOSSIP_DATAGRAM_MAX] = {};
     uint8_t opened[GOSSIP_PLAIN_MAX];
     uint8_t key[32];
     enum datagram_kind kind;
@@ -500,7 +497,7 @@ struct signatures {
 static void sign_all(const struct world *world, struct signatures *signatures)
 {
     const struct gossip_identity *alice = world->alice;
-    size_t size = write_greeting(alice, DATAGRAM_HELLO, NULL, signatures->hello);
+    size_t size = write_greeting(alice, DATAGRAM_HELLO, nullptr, signatures->hello);
 
     assert_int_equal(greeting_open(crypto, world->cluster->gate, DATAGRAM_HELLO, signatures->hello,
                                    size, &signatures->arenas[0], &signatures->greetings[0]),
@@ -539,7 +536,7 @@ static bool fits(const struct world *world, const struct signatures *signatures,
         greeting = signatures->greetings[0];
         greeting.signature = signature;
         return greeting_verify(crypto, world->cluster->key, DATAGRAM_HELLO, &greeting, alice->key,
-                               NULL);
+                               nullptr);
     case SLOT_WELCOME:
         greeting = signatures->greetings[1];
         greeting.signature = signature;
@@ -586,19 +583,19 @@ static void test_greetings_elsewhere(void **state)
     const uint8_t *bob = world->bob->node;
 
     sign_all(world, &signatures);
-    assert_true(greeting_verify(crypto, cluster, DATAGRAM_HELLO, hello, alice, NULL));
+    assert_true(greeting_verify(crypto, cluster, DATAGRAM_HELLO, hello, alice, nullptr));
     assert_true(greeting_verify(crypto, cluster, DATAGRAM_WELCOME, welcome, alice, bob));
     assert_false(greeting_verify(crypto, cluster, DATAGRAM_WELCOME, hello, alice, bob));
-    assert_false(greeting_verify(crypto, cluster, DATAGRAM_HELLO, welcome, alice, NULL));
+    assert_false(greeting_verify(crypto, cluster, DATAGRAM_HELLO, welcome, alice, nullptr));
     assert_false(
         greeting_verify(crypto, cluster, DATAGRAM_WELCOME, welcome, alice, world->carol->node));
     assert_false(
         greeting_verify(crypto, cluster, DATAGRAM_WELCOME, welcome, alice, world->alice->node));
     assert_false(
-        greeting_verify(crypto, world->other_cluster->key, DATAGRAM_HELLO, hello, alice, NULL));
+        greeting_verify(crypto, world->other_cluster->key, DATAGRAM_HELLO, hello, alice, nullptr));
     assert_false(
         greeting_verify(crypto, world->other_cluster->key, DATAGRAM_WELCOME, welcome, alice, bob));
-    assert_false(greeting_verify(crypto, cluster, DATAGRAM_HELLO, hello, world->bob->key, NULL));
+    assert_false(greeting_verify(crypto, cluster, DATAGRAM_HELLO, hello, world->bob->key, nullptr));
     assert_false(greeting_verify(crypto, cluster, DATAGRAM_WELCOME, welcome, world->bob->key, bob));
 }
 
@@ -674,16 +671,14 @@ static int compare_tokens(const void *a, const void *b)
 }
 
 /* Each bit of each input makes another token. */
-static void test_tokens(void **state)
+static void test_tokens(void **)
 {
-    enum {
-        KEY = 256,
-        IP = KEY + 128,
-        PORT = IP + 16,
-        NODE = PORT + 128,
-        BOOT = NODE + 64,
-        SLOT = BOOT + 64
-    };
+    constexpr int KEY = 256;
+    constexpr int IP = KEY + 128;
+    constexpr int PORT = IP + 16;
+    constexpr int NODE = PORT + 128;
+    constexpr int BOOT = NODE + 64;
+    constexpr int SLOT = BOOT + 64;
     const struct token_input input = {
         .key = {1, 2, 3},
         .address = {.ip = {[10] = 0xff, [11] = 0xff, [12] = 10, [15] = 1}, .port = 4600},
@@ -694,7 +689,6 @@ static void test_tokens(void **state)
     static uint8_t tokens[SLOT + 1][GOSSIP_TOKEN_SIZE];
     uint8_t again[GOSSIP_TOKEN_SIZE];
 
-    (void)state;
     for (unsigned bit = 0; bit <= SLOT; bit++) {
         struct token_input changed = input;
 
@@ -720,11 +714,10 @@ static void test_tokens(void **state)
         assert_memory_not_equal(tokens[i - 1], tokens[i], GOSSIP_TOKEN_SIZE);
 }
 
-static void test_addresses(void **state)
+static void test_addresses(void **)
 {
     uint64_t seed = random_start();
 
-    (void)state;
     for (int round = 0; round < 1000; round++) {
         struct gossip_address address;
         struct gossip_address read;
@@ -762,14 +755,13 @@ static struct gossip_identity *golden_identity(const struct vectors *vectors,
     return identity;
 }
 
-static void test_golden_greetings(void **state)
+static void test_golden_greetings(void **)
 {
     struct vectors *vectors = vectors_open("hello");
     struct gossip_cluster *cluster;
     struct gossip_identity *alice;
     struct gossip_identity *bob;
 
-    (void)state;
     assert_int_equal(
         cluster_make(crypto, vectors_fixed(vectors, "cluster.seed", GOSSIP_SEED_SIZE),
                      vectors_fixed(vectors, "cluster.secret", GOSSIP_CLUSTER_SECRET_SIZE),
@@ -793,7 +785,7 @@ static void test_golden_greetings(void **state)
                          GOSSIP_DATAGRAM_ACCEPTED);
         assert_true(greeting_verify(crypto, cluster->key, kind, &greeting, from->key, alice->node));
         assert_int_equal(greeting_write(crypto, from, kind, &greeting.message,
-                                        is_hello ? NULL : alice->node, written),
+                                        is_hello ? nullptr : alice->node, written),
                          size);
         assert_memory_equal(written, data, size);
     }
@@ -803,7 +795,7 @@ static void test_golden_greetings(void **state)
     vectors_close(vectors);
 }
 
-static void test_golden_boxes(void **state)
+static void test_golden_boxes(void **)
 {
     static const char *const kinds[] = {"digest", "pull", "part", "addresses"};
     struct vectors *vectors = vectors_open("box");
@@ -813,7 +805,6 @@ static void test_golden_boxes(void **state)
     struct gossip_identity *bob;
     uint8_t key[32];
 
-    (void)state;
     assert_int_equal(cluster_make(crypto, vectors_fixed(vectors, "cluster.seed", GOSSIP_SEED_SIZE),
                                   vectors_fixed(vectors, "cluster.seed", GOSSIP_SEED_SIZE),
                                   &cluster),

@@ -14,7 +14,7 @@
 #include "tests/support/property.h"
 #include "tests/support/vectors.h"
 
-enum { AUTHORS = 60 };
+constexpr int AUTHORS = 60;
 
 static const struct gossip_crypto *crypto;
 static const uint8_t exchange_1[GOSSIP_NONCE_SIZE] = {1, 2, 3};
@@ -37,12 +37,12 @@ struct model_author {
 /* As if a proof had made an author's cut, or none had. */
 static void set_proof(struct author *author, bool has_proof)
 {
-    if (has_proof && author->proof == NULL) {
+    if (has_proof && author->proof == nullptr) {
         author->proof = calloc(1, sizeof(*author->proof));
         assert_non_null(author->proof);
     } else if (!has_proof) {
         free(author->proof);
-        author->proof = NULL;
+        author->proof = nullptr;
     }
 }
 
@@ -74,7 +74,7 @@ static void model_trie(const struct model *model, const char *prefix,
                        uint8_t ret_hash[GOSSIP_HASH_SIZE])
 {
     static const char digits[] = "0123456789abcdef";
-    const struct model_author *one = NULL;
+    const struct model_author *one = nullptr;
     size_t length = strlen(prefix);
     size_t count = 0;
     char longer[2 * GOSSIP_ID_SIZE + 2];
@@ -163,19 +163,18 @@ static void change(struct authors *authors, struct model *model, size_t index, u
 }
 
 /* Ids that share from none to all but one of their half-bytes. */
-static void test_trie_as_a_model(void **state)
+static void test_trie_as_a_model(void **)
 {
     uint64_t seed = random_start();
 
-    (void)state;
     for (unsigned round = 0; round < random_rounds(15); round++) {
         static struct model model;
-        struct authors authors = {0};
+        struct authors authors = {};
 
         model.count = 0;
         check_trie(&authors, &model);
         while (authors.count < AUTHORS) {
-            uint8_t id[GOSSIP_ID_SIZE] = {0};
+            uint8_t id[GOSSIP_ID_SIZE] = {};
 
             if (authors.count > 0 && random_below(&seed, 3) != 0) {
                 uint64_t bit = random_below(&seed, 8 * GOSSIP_ID_SIZE);
@@ -200,14 +199,13 @@ static void test_trie_as_a_model(void **state)
 
 /* What differs anywhere shows in the root; what does not, does not, in whatever order authors
  * became known. */
-static void test_trie_is_of_the_set(void **state)
+static void test_trie_is_of_the_set(void **)
 {
-    struct authors forwards = {0};
-    struct authors backwards = {0};
+    struct authors forwards = {};
+    struct authors backwards = {};
     uint8_t hash[GOSSIP_HASH_SIZE];
     uint8_t other[GOSSIP_HASH_SIZE];
 
-    (void)state;
     for (uint8_t i = 0; i < AUTHORS; i++) {
         for (int side = 0; side < 2; side++) {
             uint8_t number = side == 0 ? i : (uint8_t)(AUTHORS - 1 - i);
@@ -270,15 +268,14 @@ static void add_many(struct authors *authors, size_t count, uint64_t *seed)
 
 /* One author of many that changes, or is new, costs its path; the tree is that of the same authors
  * without anything kept. */
-static void test_changes_cost_their_path(void **state)
+static void test_changes_cost_their_path(void **)
 {
     const size_t counts[] = {1, 16, 300, 5000, random_rounds(100000)};
     uint64_t seed = random_start();
     struct gossip_crypto counting = *crypto;
     uint8_t hash[GOSSIP_HASH_SIZE];
-    struct authors authors = {0};
+    struct authors authors = {};
 
-    (void)state;
     counting.hash = count_hash;
     for (size_t i = 0; i < sizeof(counts) / sizeof(*counts); i++) {
         unsigned most = 0;
@@ -302,14 +299,13 @@ static void test_changes_cost_their_path(void **state)
     authors_clear(&authors);
 }
 
-static void test_kept_as_made_anew(void **state)
+static void test_kept_as_made_anew(void **)
 {
     uint64_t seed = random_start();
-    struct authors authors = {0};
+    struct authors authors = {};
 
-    (void)state;
     for (unsigned times = 0; times < random_rounds(100); times++) {
-        struct authors anew = {0};
+        struct authors anew = {};
         uint8_t hash[GOSSIP_HASH_SIZE];
         uint8_t expected[GOSSIP_HASH_SIZE];
 
@@ -333,14 +329,13 @@ static void test_kept_as_made_anew(void **state)
 
 /* ---- What is sent. ---- */
 
-static void test_roots(void **state)
+static void test_roots(void **)
 {
     uint8_t trie[GOSSIP_HASH_SIZE] = {1};
     uint8_t set[GOSSIP_HASH_SIZE] = {2};
     struct digest_roots roots;
     struct digest_roots others;
 
-    (void)state;
     digest_roots(crypto, exchange_1, trie, set, &roots);
     digest_roots(crypto, exchange_1, trie, set, &others);
     assert_memory_equal(roots.root, others.root, sizeof(roots.root));
@@ -369,7 +364,7 @@ static struct author author_of(uint8_t first, uint64_t have, uint64_t cut)
     return author;
 }
 
-static void test_entries_round_trip(void **state)
+static void test_entries_round_trip(void **)
 {
     static const struct {
         uint64_t have;
@@ -387,16 +382,15 @@ static void test_entries_round_trip(void **state)
         {7, 8, 7},
         {7, 100, 7},
     };
-    enum { CASES = sizeof(cases) / sizeof(cases[0]) };
+    constexpr int CASES = sizeof(cases) / sizeof(cases[0]);
     uint8_t bytes[CASES * DIGEST_ENTRY_MAX];
     uint8_t heads[CASES][GOSSIP_SHORT_HASH_SIZE];
     size_t ends[CASES];
     size_t size = 0;
-    const uint8_t *before = NULL;
+    const uint8_t *before = nullptr;
     struct digest_entry entry;
     struct reader reader;
 
-    (void)state;
     for (size_t i = 0; i < CASES; i++) {
         struct author author = author_of((uint8_t)(i + 1), cases[i].have, cases[i].cut);
 
@@ -425,7 +419,7 @@ static void test_entries_round_trip(void **state)
         while (whole < CASES && ends[whole] <= cut)
             whole++;
         reader = (struct reader){shorter, cut, 0, false};
-        before = NULL;
+        before = nullptr;
         while (digest_entry_read(&reader, before, &entry)) {
             before = entry.id;
             count++;
@@ -450,7 +444,7 @@ static void test_entries_refused(void **state)
         {5, 5, {2}, 1, false}, /* Twice. */
         {6, 5, {2}, 1, false}, /* Out of order. */
         {255, 0, {2}, 1, true},
-        {255, 5, {0}, 1, false},   /* Nothing, which is left out. */
+        {255, 5, {}, 1, false},    /* Nothing, which is left out. */
         {255, 5, {1, 1}, 2, true}, /* Cut from the first on. */
         {255, 5, {3, 2}, 2, true},
         {255, 5, {3, 99}, 2, true},    /* Not all before the cut is there. */
@@ -492,25 +486,24 @@ static void test_entries_refused(void **state)
         write_bytes(&writer, cases[i].state, cases[i].state_size);
         write_bytes(&writer, head, sizeof(head));
         reader = (struct reader){bytes, writer.size, 0, false};
-        is_good = digest_entry_read(&reader, cases[i].first == 255 ? NULL : before, &entry);
+        is_good = digest_entry_read(&reader, cases[i].first == 255 ? nullptr : before, &entry);
         if (is_good != cases[i].is_good)
             fail_msg("case %zu", i);
         assert_int_equal(reader.failed, !is_good);
         if (!is_good) {
             assert_true(entry.have == 77);
-            assert_false(digest_entry_read(&reader, NULL, &entry)); /* It stays failed. */
+            assert_false(digest_entry_read(&reader, nullptr, &entry)); /* It stays failed. */
         }
     }
 }
 
 /* A head is of the exchange, the author, what it has and its hash. */
-static void test_heads(void **state)
+static void test_heads(void **)
 {
     struct author author = author_of(1, 5, 0);
     uint8_t head[GOSSIP_SHORT_HASH_SIZE];
     uint8_t other[GOSSIP_SHORT_HASH_SIZE];
 
-    (void)state;
     digest_head(crypto, exchange_1, &author, head);
     digest_head(crypto, exchange_2, &author, other);
     assert_memory_not_equal(head, other, sizeof(head));
@@ -529,19 +522,24 @@ static void test_heads(void **state)
 
 /* ---- Ranges of the trie. ---- */
 
-static void test_below(void **state)
+static void test_below(void **)
 {
     static const uint8_t id[GOSSIP_ID_SIZE] = {0x12, 0x34};
     static const struct {
         struct digest_path path;
         bool is_below;
     } cases[] = {
-        {{{0}, 0}, true},           {{{0x10}, 1}, true},        {{{0x20}, 1}, false},
-        {{{0x12}, 2}, true},        {{{0x13}, 2}, false},       {{{0x12, 0x30}, 3}, true},
-        {{{0x12, 0x40}, 3}, false}, {{{0x12, 0x34}, 32}, true}, {{{0x12, 0x34, 1}, 32}, false},
+        {{{}, 0}, true},
+        {{{0x10}, 1}, true},
+        {{{0x20}, 1}, false},
+        {{{0x12}, 2}, true},
+        {{{0x13}, 2}, false},
+        {{{0x12, 0x30}, 3}, true},
+        {{{0x12, 0x40}, 3}, false},
+        {{{0x12, 0x34}, 32}, true},
+        {{{0x12, 0x34, 1}, 32}, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
         assert_int_equal(digest_is_below(&cases[i].path, id), cases[i].is_below);
 }
@@ -554,7 +552,7 @@ static void test_below(void **state)
         "\2"                                                                                       \
         "headhead"
 
-static void test_ranges_refused(void **state)
+static void test_ranges_refused(void **)
 {
     static const struct {
         const char *what;
@@ -605,11 +603,10 @@ static void test_ranges_refused(void **state)
 #undef CASE
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
         uint8_t *copy = malloc(cases[i].size);
         struct reader reader = {copy, cases[i].size, 0, false};
-        const struct digest_range *before = NULL;
+        const struct digest_range *before = nullptr;
         struct digest_range range;
 
         assert_non_null(copy);
@@ -623,12 +620,11 @@ static void test_ranges_refused(void **state)
 }
 
 /* What is written of a node is read again, and two sides that hold the same write the same. */
-static void test_ranges_round_trip(void **state)
+static void test_ranges_round_trip(void **)
 {
     uint64_t seed = random_start();
-    struct authors authors = {0};
+    struct authors authors = {};
 
-    (void)state;
     add_many(&authors, 2000, &seed);
     for (unsigned times = 0; times < random_rounds(1000); times++) {
         const struct author *author = authors.items[random_below(&seed, authors.count)];
@@ -645,14 +641,14 @@ static void test_ranges_round_trip(void **state)
         for (size_t i = 0; i < authors.count; i++)
             count += digest_is_below(&path, authors.items[i]->stored.id);
         reader.size = digest_range_write(&authors, crypto, exchange_1, &path, bytes);
-        assert_true(digest_range_read(&reader, NULL, &range));
+        assert_true(digest_range_read(&reader, nullptr, &range));
         assert_false(digest_range_read(&reader, &range, &range));
         assert_false(reader.failed);
         assert_int_equal(range.path.depth, path.depth);
         assert_memory_equal(range.path.id, path.id, GOSSIP_ID_SIZE);
         assert_true(digest_is_below(&path, range.last));
-        assert_int_equal(range.children == NULL, count <= DIGEST_LISTED_MAX);
-        if (range.children == NULL)
+        assert_int_equal(range.children == nullptr, count <= DIGEST_LISTED_MAX);
+        if (range.children == nullptr)
             assert_int_equal(range.entries.size, count * (GOSSIP_ID_SIZE + 1 + 8));
     }
     authors_clear(&authors);
@@ -695,7 +691,7 @@ static void check_golden_list(const struct vectors *vectors, const struct author
 {
     static struct wire_arena arena;
     const uint8_t *exchange = vectors_fixed(vectors, "exchange", GOSSIP_NONCE_SIZE);
-    const uint8_t *before = NULL;
+    const uint8_t *before = nullptr;
     struct wire_digest digest;
     struct digest_entry entry;
     struct reader reader;
@@ -738,11 +734,11 @@ static void check_golden_tree(const struct vectors *vectors, const char *field,
 
     assert_true(wire_decode_tree(&arena, bytes, size, &tree));
     reader = (struct reader){tree.ranges.data, tree.ranges.size, 0, false};
-    for (; digest_range_read(&reader, NULL, &range); begin = reader.offset) {
+    for (; digest_range_read(&reader, nullptr, &range); begin = reader.offset) {
         uint8_t written[DIGEST_RANGE_MAX];
         uint8_t children[16 * DIGEST_CHILD_SIZE];
 
-        if (range.children != NULL) {
+        if (range.children != nullptr) {
             digest_children(authors, crypto, exchange, &range.path, children);
             assert_memory_equal(children, range.children, sizeof(children));
             continue;
@@ -755,15 +751,14 @@ static void check_golden_tree(const struct vectors *vectors, const char *field,
     assert_int_equal(begin, tree.ranges.size);
 }
 
-static void test_golden(void **state)
+static void test_golden(void **)
 {
     struct vectors *vectors = vectors_open("digest");
     const uint8_t *exchange = vectors_fixed(vectors, "exchange", GOSSIP_NONCE_SIZE);
-    struct authors all = {0};
-    struct authors one = {0};
-    struct authors none = {0};
+    struct authors all = {};
+    struct authors one = {};
+    struct authors none = {};
 
-    (void)state;
     for (unsigned number = 0; number < 10; number++) {
         struct gossip_author_record record = {.number = number};
         uint8_t head[GOSSIP_SHORT_HASH_SIZE];
@@ -825,5 +820,5 @@ int main(void)
     };
 
     crypto = gossip_crypto_sodium();
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -11,14 +11,13 @@
 #include "gossip/base/base64.h"
 #include "gossip/base/hex.h"
 
-static void test_hex(void **state)
+static void test_hex(void **)
 {
     static const uint8_t bytes[] = {0x00, 0x9a, 0xff};
     static const char *const wrong[] = {"009aFF", "009ag0", "009a 0", "009a0"};
     uint8_t read[3];
     char digits[7];
 
-    (void)state;
     hex_write(bytes, sizeof(bytes), digits);
     assert_string_equal(digits, "009aff");
     assert_true(hex_read(digits, sizeof(read), read));
@@ -30,7 +29,7 @@ static void test_hex(void **state)
 }
 
 /* The test vectors of RFC 4648, 10, and bytes that differ between the two forms. */
-static void test_base64(void **state)
+static void test_base64(void **)
 {
     static const struct {
         const char *bytes;
@@ -45,7 +44,6 @@ static void test_base64(void **state)
         {"\xfb\xff\xfe", "+//+", "-__-"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         size_t size = strlen(cases[i].bytes);
 
@@ -67,7 +65,7 @@ static void test_base64(void **state)
 }
 
 /* Another text for the same bytes, what is cut short, and more than there is room for. */
-static void test_base64_refuses(void **state)
+static void test_base64_refuses(void **)
 {
     static const struct {
         const char *text;
@@ -80,18 +78,16 @@ static void test_base64_refuses(void **state)
     uint8_t read[8];
     size_t size;
 
-    (void)state;
     for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++)
         assert_false(base64_read(wrong[i].text, strlen(wrong[i].text), wrong[i].form, read,
                                  sizeof(read), &size));
 }
 
-static void test_array(void **state)
+static void test_array(void **)
 {
     size_t capacity = 0;
-    uint32_t *items = NULL;
+    uint32_t *items = nullptr;
 
-    (void)state;
     for (uint32_t i = 0; i < 1000; i++) {
         uint32_t *wider = array_reserve(items, &capacity, i + 1, sizeof(*items));
 
@@ -117,5 +113,5 @@ int main(void)
         cmocka_unit_test(test_array),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

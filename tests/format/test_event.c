@@ -15,7 +15,7 @@
 
 static const struct gossip_crypto *crypto;
 
-static void test_golden_ids(void **state)
+static void test_golden_ids(void **)
 {
     static const char *const nodes[] = {"alice", "bob", "carol"};
     static const char *const authors[] = {"alice1", "alice2", "bob1", "carol1"};
@@ -23,7 +23,6 @@ static void test_golden_ids(void **state)
     uint8_t id[GOSSIP_ID_SIZE];
     char field[64];
 
-    (void)state;
     for (size_t i = 0; i < sizeof(nodes) / sizeof(nodes[0]); i++) {
         snprintf(field, sizeof(field), "%s.key", nodes[i]);
         node_id(crypto, vectors_fixed(vectors, field, GOSSIP_KEY_SIZE), id);
@@ -49,7 +48,7 @@ static void check_golden_author(const char *author)
 {
     struct vectors *vectors = vectors_open("event");
     struct chain_owner owner = {.cluster = vectors_fixed(vectors, "cluster.key", GOSSIP_KEY_SIZE)};
-    struct chain chain = {0};
+    struct chain chain = {};
     uint64_t size_so_far = 0;
     uint64_t count;
     char field[64];
@@ -87,9 +86,8 @@ static void check_golden_author(const char *author)
     vectors_close(vectors);
 }
 
-static void test_golden_events(void **state)
+static void test_golden_events(void **)
 {
-    (void)state;
     check_golden_author("alice1");
     check_golden_author("alice2");
 }
@@ -98,8 +96,8 @@ static void test_golden_events(void **state)
 static void check_golden_run(const struct vectors *vectors, char run)
 {
     struct chain_owner owner = {.cluster = vectors_fixed(vectors, "cluster.key", GOSSIP_KEY_SIZE)};
-    struct chain chain = {0};
-    struct reader reader = {0};
+    struct chain chain = {};
+    struct reader reader = {};
     uint64_t last;
     char field[64];
 
@@ -135,11 +133,10 @@ static void check_golden_run(const struct vectors *vectors, char run)
                             vectors_fixed(vectors, field, GOSSIP_SIGNATURE_SIZE)));
 }
 
-static void test_golden_runs(void **state)
+static void test_golden_runs(void **)
 {
     struct vectors *vectors = vectors_open("run");
 
-    (void)state;
     for (char run = 'a'; run <= 'd'; run++)
         check_golden_run(vectors, run);
     vectors_close(vectors);
@@ -178,9 +175,9 @@ static bool advance(struct chain *chain, const struct author_keys *keys, uint8_t
     const struct chain_owner owner = owner_of(keys);
     uint8_t body[16];
     struct frame frame;
-    size_t size = frame_size(1, NULL, 0);
+    size_t size = frame_size(1, nullptr, 0);
 
-    frame_write(body, 5, 1, NULL, 0);
+    frame_write(body, 5, 1, nullptr, 0);
     body[size++] = content;
     assert_true(frame_read(body, size, &frame));
     return chain_advance(chain, crypto, &owner, body, size, &frame);
@@ -195,34 +192,34 @@ static bool advance_size(struct chain *chain, const struct author_keys *keys, si
     bool requires_seal;
 
     assert_non_null(body);
-    frame_write(body, 5, 1, NULL, 0);
+    frame_write(body, 5, 1, nullptr, 0);
     assert_true(frame_read(body, size, &frame));
     requires_seal = chain_advance(chain, crypto, &owner, body, size, &frame);
     free(body);
     return requires_seal;
 }
 
-static void test_seals_at_multiples(void **state)
+static void test_seals_at_multiples(void **)
 {
     const struct author_keys keys = keys_of(1, 2, 3);
-    struct chain chain = {0};
+    struct chain chain = {};
 
-    (void)state;
     for (uint64_t seq = 1; seq <= 5 * GOSSIP_SEAL_EVERY; seq++) {
         assert_int_equal(advance(&chain, &keys, 0), seq % GOSSIP_SEAL_EVERY == 0);
-        assert_true(chain.unsealed_size == seq % GOSSIP_SEAL_EVERY * (frame_size(1, NULL, 0) + 1));
+        assert_true(chain.unsealed_size ==
+                    seq % GOSSIP_SEAL_EVERY * (frame_size(1, nullptr, 0) + 1));
     }
 }
 
-static void test_seals_at_sizes(void **state)
+static void test_seals_at_sizes(void **)
 {
-    enum { MIB = GOSSIP_SEAL_BYTES };
+    constexpr int MIB = GOSSIP_SEAL_BYTES;
     static const struct {
         size_t sizes[6];
         size_t required[6]; /* 1 where it is. */
     } cases[] = {
         {{MIB}, {1}},
-        {{MIB - 1}, {0}},
+        {{MIB - 1}, {}},
         {{MIB - 100, 100}, {0, 1}},
         {{MIB - 100, 99, 12}, {0, 0, 1}},
         {{MIB - 1, MIB}, {0, 1}}, /* The greatest run: 2 MiB less one. */
@@ -233,9 +230,8 @@ static void test_seals_at_sizes(void **state)
     };
     const struct author_keys keys = keys_of(1, 2, 3);
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        struct chain chain = {0};
+        struct chain chain = {};
 
         for (size_t j = 0; j < 6 && cases[i].sizes[j] > 0; j++) {
             bool required = advance_size(&chain, &keys, cases[i].sizes[j]);
@@ -248,17 +244,16 @@ static void test_seals_at_sizes(void **state)
 }
 
 /* Both rules at once, against a model that sums up anew each time. */
-static void test_seals_as_a_model(void **state)
+static void test_seals_as_a_model(void **)
 {
-    enum { EVENTS = 400 };
+    constexpr int EVENTS = 400;
     const struct author_keys keys = keys_of(1, 2, 3);
-    struct chain chain = {0};
+    struct chain chain = {};
     uint64_t seed = random_start();
     static size_t sizes[EVENTS + 1];
     static bool required[EVENTS + 1];
     size_t by_size = 0;
 
-    (void)state;
     for (size_t seq = 1; seq <= EVENTS; seq++) {
         size_t sum = 0;
 
@@ -274,9 +269,10 @@ static void test_seals_as_a_model(void **state)
 
 /* A seal is good for its event alone: not for one of another cluster, node, epoch, seq, past, list
  * of mentions or content. */
-static void test_a_seal_fits_one_event(void **state)
+static void test_a_seal_fits_one_event(void **)
 {
-    enum { CHAINS = 8, EVENTS = 3 };
+    constexpr int CHAINS = 8;
+    constexpr int EVENTS = 3;
     struct author_keys keys[CHAINS] = {
         keys_of(1, 2, 3), /* The one, ... */
         keys_of(9, 2, 3), /* of another cluster, */
@@ -290,7 +286,6 @@ static void test_a_seal_fits_one_event(void **state)
     struct chain chains[CHAINS][EVENTS];
     uint8_t seals[CHAINS][EVENTS][GOSSIP_SIGNATURE_SIZE];
 
-    (void)state;
     for (size_t i = 0; i < CHAINS; i++) {
         struct chain chain = {.seq = i == 6 ? 7 : 0, .mentions = i == 7 ? 1 : 0};
 
@@ -316,14 +311,13 @@ static void test_a_seal_fits_one_event(void **state)
 }
 
 /* A seal says what it is: a signature over the hash alone, or of another domain, is none. */
-static void test_a_seal_has_its_domain(void **state)
+static void test_a_seal_has_its_domain(void **)
 {
     const struct author_keys keys = keys_of(1, 2, 3);
-    struct chain chain = {0};
+    struct chain chain = {};
     uint8_t seal[GOSSIP_SIGNATURE_SIZE];
     uint8_t bytes[64 + GOSSIP_HASH_SIZE];
 
-    (void)state;
     advance(&chain, &keys, 0);
     crypto->sign(seal, chain.hash, GOSSIP_HASH_SIZE, keys.secret);
     assert_false(seal_verify(crypto, chain.hash, keys.key, seal));
@@ -343,7 +337,7 @@ static void test_a_seal_has_its_domain(void **state)
 }
 
 /* Known entries mention nobody new; each new one does, also where it raises nothing. */
-static void test_mentions_count(void **state)
+static void test_mentions_count(void **)
 {
     const struct author_keys keys = keys_of(1, 2, 3);
     const struct chain_owner owner = owner_of(&keys);
@@ -352,13 +346,12 @@ static void test_mentions_count(void **state)
         {.mention = 1, .seq = 5}, {.mention = 2, .seq = 5}, {.id = ids[0], .seq = 1},
         {.id = ids[1], .seq = 1}, {.id = ids[2], .seq = 9},
     };
-    struct chain at_once = {0};
-    struct chain one_by_one = {0};
+    struct chain at_once = {};
+    struct chain one_by_one = {};
     struct frame frame;
     uint8_t body[256];
     size_t size = frame_size(2, entries, 5);
 
-    (void)state;
     frame_write(body, 1, 2, entries, 5);
     assert_true(frame_read(body, size, &frame));
     chain_advance(&at_once, crypto, &owner, body, size, &frame);
@@ -394,5 +387,5 @@ int main(void)
     };
 
     crypto = gossip_crypto_sodium();
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -12,7 +12,7 @@
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
-enum { RAW_MAX = 2 * EVICTION_MAX };
+constexpr int RAW_MAX = 2 * EVICTION_MAX;
 
 struct pair {
     uint8_t key[GOSSIP_KEY_SIZE];
@@ -41,9 +41,8 @@ static void make_pair(uint8_t number, struct pair *ret_pair)
     crypto->key_pair(seed, ret_pair->key, ret_pair->secret);
 }
 
-static int start(void **state)
+static int start(void **)
 {
-    (void)state;
     crypto = gossip_crypto_sodium();
     make_pair(1, &cluster);
     make_pair(2, &stranger);
@@ -52,14 +51,14 @@ static int start(void **state)
     make_pair(5, &carol);
     make_pair(6, &dave);
     make_pair(7, &erin);
-    certificate_make(crypto, &(struct signer){cluster.key, NULL, cluster.secret}, alice.key,
+    certificate_make(crypto, &(struct signer){cluster.key, nullptr, cluster.secret}, alice.key,
                      "alice", GOSSIP_RIGHT_EVICT, &alice_certificate);
-    certificate_make(crypto, &(struct signer){cluster.key, NULL, cluster.secret}, bob.key, "bob",
+    certificate_make(crypto, &(struct signer){cluster.key, nullptr, cluster.secret}, bob.key, "bob",
                      GOSSIP_RIGHT_ADMIT, &bob_certificate);
     certificate_make(crypto, &(struct signer){cluster.key, bob.key, bob.secret}, carol.key, "carol",
                      GOSSIP_RIGHT_EVICT, &carol_certificate);
-    certificate_make(crypto, &(struct signer){cluster.key, NULL, cluster.secret}, erin.key, "erin",
-                     GOSSIP_RIGHT_EVICT, &erin_certificate);
+    certificate_make(crypto, &(struct signer){cluster.key, nullptr, cluster.secret}, erin.key,
+                     "erin", GOSSIP_RIGHT_EVICT, &erin_certificate);
     assert_true(certificate_verify(crypto, &(struct keyring){cluster.key}, &carol_certificate,
                                    &bob_certificate));
     for (size_t i = 0; i < COUNT(last); i++) {
@@ -98,24 +97,23 @@ static void check_made(const struct eviction *made, size_t count, const struct p
         assert_true(eviction.last[i].seq == last[i].seq);
         assert_memory_equal(eviction.last[i].hash, last[i].hash, GOSSIP_HASH_SIZE);
     }
-    assert_int_equal(eviction.has_issuer, issuer != NULL);
-    if (issuer != NULL)
+    assert_int_equal(eviction.has_issuer, issuer != nullptr);
+    if (issuer != nullptr)
         assert_memory_equal(eviction.issuer, issuer->key, GOSSIP_KEY_SIZE);
     record_id(crypto, made->bytes, made->size, id);
     assert_memory_equal(eviction.id, id, GOSSIP_HASH_SIZE);
 }
 
-static void test_round_trip(void **state)
+static void test_round_trip(void **)
 {
     static const size_t counts[] = {0, 1, 2, 63, 64};
     static struct eviction eviction;
 
-    (void)state;
     for (size_t i = 0; i < COUNT(counts); i++) {
-        eviction_make(crypto, &(struct signer){cluster.key, NULL, cluster.secret}, dave.key, last,
-                      counts[i], &eviction);
-        check_made(&eviction, counts[i], NULL, NULL);
-        check_made(&eviction, counts[i], NULL, &alice_certificate); /* Which nobody asks for. */
+        eviction_make(crypto, &(struct signer){cluster.key, nullptr, cluster.secret}, dave.key,
+                      last, counts[i], &eviction);
+        check_made(&eviction, counts[i], nullptr, nullptr);
+        check_made(&eviction, counts[i], nullptr, &alice_certificate); /* Which nobody asks for. */
         eviction_make(crypto, &(struct signer){cluster.key, alice.key, alice.secret}, dave.key,
                       last, counts[i], &eviction);
         check_made(&eviction, counts[i], &alice, &alice_certificate);
@@ -124,13 +122,12 @@ static void test_round_trip(void **state)
 }
 
 /* Each epoch, named or not, is in the span of exactly one record. */
-static void test_parts(void **state)
+static void test_parts(void **)
 {
     static struct eviction_last many[2 * GOSSIP_EVICTION_EPOCHS_MAX + 1];
     static struct eviction parts[3];
     size_t next = 0;
 
-    (void)state;
     for (size_t i = 0; i < COUNT(many); i++) {
         many[i] = (struct eviction_last){.seq = i + 1};
         memset(many[i].epoch, 0xff, GOSSIP_EPOCH_SIZE); /* The next epoch needs a carry. */
@@ -138,9 +135,9 @@ static void test_parts(void **state)
     }
     for (size_t i = 0; i < COUNT(parts); i++) {
         assert_true(next < COUNT(many));
-        next = eviction_make_part(crypto, &(struct signer){cluster.key, NULL, cluster.secret},
+        next = eviction_make_part(crypto, &(struct signer){cluster.key, nullptr, cluster.secret},
                                   dave.key, many, COUNT(many), next, &parts[i]);
-        assert_true(eviction_verify(crypto, &(struct keyring){cluster.key}, &parts[i], NULL));
+        assert_true(eviction_verify(crypto, &(struct keyring){cluster.key}, &parts[i], nullptr));
     }
     assert_int_equal(next, COUNT(many));
     for (unsigned i = 0; i < 2 * 256; i++) {
@@ -155,13 +152,12 @@ static void test_parts(void **state)
     }
 }
 
-static void test_cut(void **state)
+static void test_cut(void **)
 {
     static const uint8_t unnamed[GOSSIP_EPOCH_SIZE] = {9};
     static struct eviction eviction;
 
-    (void)state;
-    eviction_make(crypto, &(struct signer){cluster.key, NULL, cluster.secret}, dave.key, last, 3,
+    eviction_make(crypto, &(struct signer){cluster.key, nullptr, cluster.secret}, dave.key, last, 3,
                   &eviction);
     for (size_t i = 0; i < 3; i++)
         assert_true(eviction_cut(&eviction, last[i].epoch) == last[i].seq + 1);
@@ -170,24 +166,23 @@ static void test_cut(void **state)
 }
 
 /* Who has signed, with all else in order. */
-static void test_issuer(void **state)
+static void test_issuer(void **)
 {
     static struct eviction eviction;
     struct certificate certificate;
 
-    (void)state;
     eviction_make(crypto, &(struct signer){cluster.key, alice.key, alice.secret}, dave.key, last, 2,
                   &eviction);
     assert_true(
         eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, &alice_certificate));
-    assert_false(eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, NULL));
+    assert_false(eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, nullptr));
     assert_false(
         eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, &bob_certificate));
     assert_false(
         eviction_verify(crypto, &(struct keyring){stranger.key}, &eviction, &alice_certificate));
 
     /* The right to evict has been taken away, or a bit of the signature changed. */
-    certificate_make(crypto, &(struct signer){cluster.key, NULL, cluster.secret}, alice.key,
+    certificate_make(crypto, &(struct signer){cluster.key, nullptr, cluster.secret}, alice.key,
                      "alice", GOSSIP_RIGHT_ADMIT, &certificate);
     assert_false(eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, &certificate));
     certificate = alice_certificate;
@@ -195,30 +190,30 @@ static void test_issuer(void **state)
     assert_false(eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, &certificate));
 
     /* Rights of later versions mean nothing, and take nothing away. */
-    certificate_make(crypto, &(struct signer){cluster.key, NULL, cluster.secret}, alice.key,
+    certificate_make(crypto, &(struct signer){cluster.key, nullptr, cluster.secret}, alice.key,
                      "alice", UINT32_MAX, &certificate);
     assert_true(eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, &certificate));
-    certificate_make(crypto, &(struct signer){cluster.key, NULL, cluster.secret}, alice.key,
+    certificate_make(crypto, &(struct signer){cluster.key, nullptr, cluster.secret}, alice.key,
                      "alice", UINT32_MAX & ~GOSSIP_RIGHT_EVICT, &certificate);
     assert_false(eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, &certificate));
 
     /* Of another cluster, signed by it or by its certificate's holder. */
-    certificate_make(crypto, &(struct signer){stranger.key, NULL, stranger.secret}, alice.key,
+    certificate_make(crypto, &(struct signer){stranger.key, nullptr, stranger.secret}, alice.key,
                      "alice", GOSSIP_RIGHT_EVICT, &certificate);
     assert_false(eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, &certificate));
     eviction_make(crypto, &(struct signer){stranger.key, alice.key, alice.secret}, dave.key, last,
                   2, &eviction);
     assert_false(
         eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, &alice_certificate));
-    eviction_make(crypto, &(struct signer){stranger.key, NULL, stranger.secret}, dave.key, last, 2,
-                  &eviction);
-    assert_false(eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, NULL));
-    assert_true(eviction_verify(crypto, &(struct keyring){stranger.key}, &eviction, NULL));
+    eviction_make(crypto, &(struct signer){stranger.key, nullptr, stranger.secret}, dave.key, last,
+                  2, &eviction);
+    assert_false(eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, nullptr));
+    assert_true(eviction_verify(crypto, &(struct keyring){stranger.key}, &eviction, nullptr));
 
     /* In the name of the cluster, or of who may, by somebody else. */
-    eviction_make(crypto, &(struct signer){cluster.key, NULL, alice.secret}, dave.key, last, 2,
+    eviction_make(crypto, &(struct signer){cluster.key, nullptr, alice.secret}, dave.key, last, 2,
                   &eviction);
-    assert_false(eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, NULL));
+    assert_false(eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, nullptr));
     assert_false(
         eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, &alice_certificate));
     eviction_make(crypto, &(struct signer){cluster.key, alice.key, bob.secret}, dave.key, last, 2,
@@ -247,19 +242,17 @@ static void test_issuer(void **state)
         eviction_verify(crypto, &(struct keyring){cluster.key}, &eviction, &carol_certificate));
 }
 
-static bool no_key_is_valid(const uint8_t *key)
+static bool no_key_is_valid(const uint8_t *)
 {
-    (void)key;
     return false;
 }
 
 /* An issuer whose key is unfit for a member is none, whatever a library makes of its signatures. */
-static void test_issuer_key(void **state)
+static void test_issuer_key(void **)
 {
     static struct eviction eviction;
     struct gossip_crypto strict = *crypto;
 
-    (void)state;
     strict.key_valid = no_key_is_valid;
     eviction_make(crypto, &(struct signer){cluster.key, alice.key, alice.secret}, dave.key, last, 2,
                   &eviction);
@@ -289,7 +282,7 @@ static size_t write_raw(const struct raw *raw, uint8_t *ret_bytes)
     struct writer signed_writer = {buffer, sizeof(buffer), 0, false};
     struct writer writer = {ret_bytes, RAW_MAX, 0, false};
     uint8_t signature[GOSSIP_SIGNATURE_SIZE];
-    uint8_t zeros[8] = {0};
+    uint8_t zeros[8] = {};
 
     write_varint(&body_writer, 1 << 3 | 2);
     write_varint(&body_writer, raw->key_size);
@@ -338,19 +331,18 @@ static bool takes(const struct raw *raw)
     uint8_t bytes[RAW_MAX];
     size_t size = write_raw(raw, bytes);
 
-    return accepts(bytes, size, NULL);
+    return accepts(bytes, size, nullptr);
 }
 
-static void test_rules(void **state)
+static void test_rules(void **)
 {
     static struct eviction_last entries[GOSSIP_EVICTION_EPOCHS_MAX + 1];
     static struct eviction made;
     uint8_t bytes[RAW_MAX];
     struct raw raw = sound;
 
-    (void)state;
     assert_true(takes(&sound)); /* And is what eviction_make makes: */
-    eviction_make(crypto, &(struct signer){cluster.key, NULL, cluster.secret}, dave.key, last, 3,
+    eviction_make(crypto, &(struct signer){cluster.key, nullptr, cluster.secret}, dave.key, last, 3,
                   &made);
     assert_int_equal(write_raw(&sound, bytes), made.size);
     assert_memory_equal(bytes, made.bytes, made.size);
@@ -404,15 +396,14 @@ static void test_rules(void **state)
     assert_true(takes(&raw));
 }
 
-static void test_every_bit(void **state)
+static void test_every_bit(void **)
 {
     static struct eviction eviction;
-    const struct certificate *issuers[] = {NULL, &alice_certificate};
+    const struct certificate *issuers[] = {nullptr, &alice_certificate};
 
-    (void)state;
     for (size_t i = 0; i < COUNT(issuers); i++) {
         eviction_make(crypto,
-                      &(struct signer){cluster.key, i == 0 ? NULL : alice.key,
+                      &(struct signer){cluster.key, i == 0 ? nullptr : alice.key,
                                        i == 0 ? cluster.secret : alice.secret},
                       dave.key, last, 2, &eviction);
         assert_true(accepts(eviction.bytes, eviction.size, issuers[i]));
@@ -436,5 +427,5 @@ int main(void)
         cmocka_unit_test(test_every_bit),
     };
 
-    return cmocka_run_group_tests(tests, start, NULL);
+    return cmocka_run_group_tests(tests, start, nullptr);
 }

@@ -16,7 +16,7 @@
 
 static struct reader field(const struct vectors *vectors, const char *name)
 {
-    struct reader reader = {0};
+    struct reader reader = {};
 
     reader.data = vectors_get(vectors, name, &reader.size);
     return reader;
@@ -28,14 +28,13 @@ static void expect_bytes(struct reader golden, const uint8_t *bytes, size_t size
     assert_memory_equal(bytes, golden.data, size);
 }
 
-static void test_ack(void **state)
+static void test_ack(void **)
 {
     struct vectors *vectors = vectors_open("flow");
     struct reader golden = field(vectors, "ack");
-    uint8_t bytes[ACK_SIZE_MAX + 1] = {0};
+    uint8_t bytes[ACK_SIZE_MAX + 1] = {};
     struct ack ack;
 
-    (void)state;
     assert_true(ack_read(golden, &ack));
     assert_true(ack.asks);
     assert_int_equal(ack.request, UINT64_C(0x1122334455667788));
@@ -59,15 +58,14 @@ static void test_ack(void **state)
     vectors_close(vectors);
 }
 
-static void test_pieces_in_any_order(void **state)
+static void test_pieces_in_any_order(void **)
 {
     static const char *const names[] = {"piece_0", "piece_1", "piece_2"};
     struct vectors *vectors = vectors_open("flow");
     struct reader message = field(vectors, "message");
     uint8_t bytes[GOSSIP_PLAIN_MAX];
-    struct path path = {0};
+    struct path path = {};
 
-    (void)state;
     for (unsigned order = 0; order < 6; order++) {
         for (unsigned i = 0; i < 3; i++) {
             unsigned index = (order + i * (1 + order / 3)) % 3;
@@ -91,17 +89,16 @@ static void test_pieces_in_any_order(void **state)
     vectors_close(vectors);
 }
 
-static void test_packed(void **state)
+static void test_packed(void **)
 {
     struct vectors *vectors = vectors_open("flow");
     struct reader entries = field(vectors, "roster");
     struct reader plain = field(vectors, "item");
     struct page_item item = {PAGE_AUTHOR, plain.data, plain.size};
-    struct writer packed = {0};
-    struct writer unpacked = {0};
-    struct roster roster = {0};
+    struct writer packed = {};
+    struct writer unpacked = {};
+    struct roster roster = {};
 
-    (void)state;
     assert_int_equal(roster_read(entries.data, entries.size, &roster), GOSSIP_OK);
     assert_int_equal(roster_pack(&roster, &item, &packed), GOSSIP_OK);
     assert_int_equal(item.kind, PAGE_PACKED);
@@ -131,15 +128,14 @@ static void write_mixture(struct splitmix *lots, struct writer *item)
     }
 }
 
-static void test_any_item_comes_back(void **state)
+static void test_any_item_comes_back(void **)
 {
     struct splitmix lots = {1};
-    struct writer entries = {0};
-    struct writer packed = {0};
-    struct writer unpacked = {0};
-    struct roster roster = {0};
+    struct writer entries = {};
+    struct writer packed = {};
+    struct writer unpacked = {};
+    struct roster roster = {};
 
-    (void)state;
     for (unsigned i = 0; i < 37; i++) {
         uint8_t id[GOSSIP_ID_SIZE];
 
@@ -179,5 +175,5 @@ int main(void)
         cmocka_unit_test(test_any_item_comes_back),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

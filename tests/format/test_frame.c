@@ -56,7 +56,7 @@ static uint8_t *hex(const char *text, size_t *ret_size)
 }
 
 /* docs/reference/protocol.md, "Body": what is refused whatever its author has written before. */
-static void test_refused(void **state)
+static void test_refused(void **)
 {
     static const struct {
         const char *why;
@@ -106,7 +106,6 @@ static void test_refused(void **state)
         {"1 known and 16,384 news", STAMP "01 01 01 01 808001" ID_80 "01"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct frame frame;
         struct frame before;
@@ -123,7 +122,7 @@ static void test_refused(void **state)
 }
 
 /* What looks odd and is right. */
-static void test_taken(void **state)
+static void test_taken(void **)
 {
     static const struct {
         const char *body;
@@ -142,7 +141,6 @@ static void test_taken(void **state)
         {STAMP "01 01 07 01 01" ID_80 "01 1a00", 1, 1, 1, 2},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct frame frame;
         size_t size;
@@ -220,20 +218,19 @@ static void check_entries(const struct frame *frame, const struct draft *draft)
         assert_true(frame_next(&entries, &entry));
         assert_true(entry.seq == draft->entries[i].seq);
         assert_true(entry.mention == draft->entries[i].mention);
-        assert_int_equal(entry.id == NULL, draft->entries[i].id == NULL);
-        if (entry.id != NULL)
+        assert_int_equal(entry.id == nullptr, draft->entries[i].id == nullptr);
+        if (entry.id != nullptr)
             assert_memory_equal(entry.id, draft->entries[i].id, GOSSIP_ID_SIZE);
     }
     assert_false(frame_next(&entries, &entry));
     assert_false(frame_next(&entries, &entry));
 }
 
-static void test_round_trip(void **state)
+static void test_round_trip(void **)
 {
-    enum { FIELDS = 5 };
+    constexpr int FIELDS = 5;
     uint64_t seed = random_start();
 
-    (void)state;
     for (int round = 0; round < 300; round++) {
         struct draft draft;
         struct frame frame;
@@ -268,12 +265,11 @@ static void test_round_trip(void **state)
 }
 
 /* A frame has one form: whatever is taken is what we would write for the same entries. */
-static void test_canonical(void **state)
+static void test_canonical(void **)
 {
     uint64_t seed = random_start();
     size_t taken = 0;
 
-    (void)state;
     for (int round = 0; round < 40000; round++) {
         static struct draft draft;
         static uint8_t body[4096];
@@ -314,15 +310,14 @@ static void test_canonical(void **state)
 }
 
 /* Both lists together may have 16,384 entries, and a body 1 MiB. */
-static void test_greatest(void **state)
+static void test_greatest(void **)
 {
-    enum { ENTRIES = GOSSIP_CONTEXT_ENTRIES_MAX };
+    constexpr int ENTRIES = GOSSIP_CONTEXT_ENTRIES_MAX;
     static const size_t splits[] = {0, 1, ENTRIES / 2, ENTRIES - 1, ENTRIES};
     uint8_t *ids = calloc(ENTRIES + 1, GOSSIP_ID_SIZE);
     struct frame_entry *entries = calloc(ENTRIES + 1, sizeof(*entries));
     uint8_t *body = calloc(1, GOSSIP_BODY_MAX + 1);
 
-    (void)state;
     assert_non_null(ids);
     assert_non_null(entries);
     assert_non_null(body);
@@ -358,7 +353,7 @@ static void test_greatest(void **state)
         }
         write_varint(&writer, ENTRIES - splits[i] + 1);
         for (size_t j = splits[i]; j <= ENTRIES; j++) {
-            uint8_t id[GOSSIP_ID_SIZE] = {0};
+            uint8_t id[GOSSIP_ID_SIZE] = {};
 
             put_fixed(id, j, 8);
             write_bytes(&writer, id, sizeof(id));
@@ -376,7 +371,7 @@ static bool find(const char *fields, const char **ret_payload, size_t *ret_size,
 {
     struct frame frame;
     char text[1024];
-    const uint8_t *payload = NULL;
+    const uint8_t *payload = nullptr;
     size_t size;
     bool found;
 
@@ -384,18 +379,18 @@ static bool find(const char *fields, const char **ret_payload, size_t *ret_size,
     *ret_body = hex(text, &size);
     assert_true(frame_read(*ret_body, size, &frame));
     found = payload_find(&frame, &payload, ret_size);
-    assert_int_equal(found, payload != NULL);
+    assert_int_equal(found, payload != nullptr);
     *ret_payload = (const char *)payload;
     return found;
 }
 
-static void test_payload(void **state)
+static void test_payload(void **)
 {
     static const struct {
         const char *fields;
         const char *payload; /* NULL: none that can be read. */
     } cases[] = {
-        {"", NULL},
+        {"", nullptr},
         {"1a00", ""},
         {"1a03 616263", "abc"},
         {"1a03 616263 1a02 7879", "xy"}, /* The last counts ... */
@@ -408,40 +403,39 @@ static void test_payload(void **state)
         {"2d 01020304 1a01 70", "p"},         /* four, */
         {"2a03 1a0141 1a01 70", "p"},         /* a message with a field 3 of its own, */
         {"c23e 01 41 1a01 70", "p"},          /* a field of a high number. */
-        {"2a03 1a0141", NULL},
-        {"18 05", NULL}, /* Field 3 of another type is an unknown field. */
+        {"2a03 1a0141", nullptr},
+        {"18 05", nullptr}, /* Field 3 of another type is an unknown field. */
         {"18 05 1a01 70", "p"},
         {"1a01 70 18 05", "p"},
-        {"1a 8100 70", NULL},      /* Not the shortest length. */
-        {"9a00 01 70", NULL},      /* Not the shortest tag. */
-        {"1a01 70 28 8000", NULL}, /* Not the shortest value. */
-        {"1a01 70 00", NULL},      /* There is no field 0. */
-        {"00 05 1a01 70", NULL},
-        {"02 00 1a01 70", NULL},
-        {"1a01 70 2b 2c", NULL}, /* A group, */
-        {"1a01 70 2c", NULL},    /* its end, */
-        {"1a01 70 2e", NULL},    /* and types that no version knows. */
-        {"1a01 70 2f", NULL},
-        {"1a01 70 28", NULL},
-        {"1a01 70 29 01020304050607", NULL},
-        {"1a01 70 2d 010203", NULL},
-        {"1a01 70 2a", NULL},
-        {"1a01 70 2a02 41", NULL},
-        {"1a01 70 2a ffffffffffffffffff01 41", NULL},
-        {"1a", NULL},
-        {"1a01", NULL},
-        {"1a ffffffff0f 70", NULL},
-        {"1a01 70 ffffffffffffffffff02", NULL},
+        {"1a 8100 70", nullptr},      /* Not the shortest length. */
+        {"9a00 01 70", nullptr},      /* Not the shortest tag. */
+        {"1a01 70 28 8000", nullptr}, /* Not the shortest value. */
+        {"1a01 70 00", nullptr},      /* There is no field 0. */
+        {"00 05 1a01 70", nullptr},
+        {"02 00 1a01 70", nullptr},
+        {"1a01 70 2b 2c", nullptr}, /* A group, */
+        {"1a01 70 2c", nullptr},    /* its end, */
+        {"1a01 70 2e", nullptr},    /* and types that no version knows. */
+        {"1a01 70 2f", nullptr},
+        {"1a01 70 28", nullptr},
+        {"1a01 70 29 01020304050607", nullptr},
+        {"1a01 70 2d 010203", nullptr},
+        {"1a01 70 2a", nullptr},
+        {"1a01 70 2a02 41", nullptr},
+        {"1a01 70 2a ffffffffffffffffff01 41", nullptr},
+        {"1a", nullptr},
+        {"1a01", nullptr},
+        {"1a ffffffff0f 70", nullptr},
+        {"1a01 70 ffffffffffffffffff02", nullptr},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         const char *payload;
         uint8_t *body;
         size_t size = 77;
         bool found = find(cases[i].fields, &payload, &size, &body);
 
-        if (found != (cases[i].payload != NULL))
+        if (found != (cases[i].payload != nullptr))
             fail_msg("%s: %s", found ? "found" : "not found", cases[i].fields);
         if (found) {
             assert_int_equal(size, strlen(cases[i].payload));
@@ -454,7 +448,7 @@ static void test_payload(void **state)
 }
 
 /* The stamp's milliseconds, less what field 6 says. */
-static void test_time(void **state)
+static void test_time(void **)
 {
     static const struct {
         const char *fields;
@@ -473,7 +467,6 @@ static void test_time(void **state)
         {"30 01 1a02 70", 1000}, /* Fields that cannot be read. */
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct frame frame;
         char text[256];
@@ -489,15 +482,14 @@ static void test_time(void **state)
     }
 }
 
-static void test_payload_field(void **state)
+static void test_payload_field(void **)
 {
     static const size_t sizes[] = {0, 1, 127, 128, 16383, 16384, 1000000};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
         uint8_t *payload = malloc(sizes[i] + 1);
         size_t field_size = payload_field_size(sizes[i]);
-        size_t start = frame_size(1, NULL, 0);
+        size_t start = frame_size(1, nullptr, 0);
         uint8_t *body = malloc(start + field_size);
         const uint8_t *found;
         struct frame frame;
@@ -507,7 +499,7 @@ static void test_payload_field(void **state)
         assert_non_null(body);
         for (size_t j = 0; j < sizes[i]; j++)
             payload[j] = (uint8_t)(j * 7);
-        frame_write(body, 1, 1, NULL, 0);
+        frame_write(body, 1, 1, nullptr, 0);
         payload_field_write(body + start, payload, sizes[i]);
         assert_true(frame_read(body, start + field_size, &frame));
         assert_true(payload_find(&frame, &found, &size));
@@ -531,15 +523,14 @@ static bool is_told_by_the_past(const char *field)
            strcmp(field, "refused.news_own_id") == 0;
 }
 
-static void test_golden_refused(void **state)
+static void test_golden_refused(void **)
 {
     struct vectors *vectors = vectors_open("refused");
     size_t refused = 0;
     size_t taken = 0;
     const char *field;
 
-    (void)state;
-    for (size_t i = 0; (field = vectors_field(vectors, i)) != NULL; i++) {
+    for (size_t i = 0; (field = vectors_field(vectors, i)) != nullptr; i++) {
         bool is_taken = strncmp(field, "taken.", 6) == 0;
         struct frame frame;
         size_t size;
@@ -558,11 +549,10 @@ static void test_golden_refused(void **state)
     vectors_close(vectors);
 }
 
-static void test_golden_events(void **state)
+static void test_golden_events(void **)
 {
     struct vectors *vectors = vectors_open("event");
 
-    (void)state;
     for (unsigned seq = 1; seq <= vectors_number(vectors, "alice1.count"); seq++) {
         struct frame frame;
         const uint8_t *body;
@@ -586,7 +576,7 @@ static void test_golden_events(void **state)
 }
 
 /* The bytes of docs/reference/protocol.md, "Values". */
-static void test_key_and_beside(void **state)
+static void test_key_and_beside(void **)
 {
     static const struct {
         const char *fields;
@@ -607,7 +597,6 @@ static void test_key_and_beside(void **state)
     struct frame frame = {.kind = 1, .fields = bytes, .fields_size = sizeof(bytes)};
     struct beside beside;
 
-    (void)state;
     beside_field_find(&frame, &beside);
     assert_int_equal(beside.count, 64);
     for (size_t i = sizeof(cases) / sizeof(*cases); i-- > 0;) {
@@ -624,18 +613,17 @@ static void test_key_and_beside(void **state)
     assert_true(frame_has_key(&frame, ""));
 }
 
-static void test_copy_list(void **state)
+static void test_copy_list(void **)
 {
     struct copy_list list = {
         .copies = {{300, {1}}}, .count = 1, .branches = {{{2}, {3}, 4, 5}}, .branch_count = 1};
     static const uint8_t expected[] = {1, 0xac, 2, 1, [19] = 1, 2, [36] = 3, [68] = 4, 5};
     uint8_t fields[SUPERSEDES_FIELD_SIZE + 2 + sizeof(expected)];
     struct frame frame = {.kind = 2, .fields = fields, .fields_size = sizeof(fields)};
-    struct writer bytes = {0};
-    struct copy_list read = {0};
+    struct writer bytes = {};
+    struct copy_list read = {};
     const uint8_t *hash;
 
-    (void)state;
     copy_list_write(&list, &bytes);
     assert_int_equal(bytes.size, sizeof(expected));
     assert_memory_equal(bytes.data, expected, sizeof(expected));
@@ -655,14 +643,13 @@ static void test_copy_list(void **state)
     free(bytes.data);
 }
 
-static void test_copy_list_bounds(void **state)
+static void test_copy_list_bounds(void **)
 {
     static uint8_t list[(LISTED_COPIES_MAX + 2) * (1 + LISTED_HASH_SIZE)];
     static uint8_t fields[sizeof(list) + 64];
     struct frame frame = {.fields = fields, .fields_size = list_fields_size(sizeof(list))};
     struct copy_list read;
 
-    (void)state;
     for (size_t why = 0; why < 3; why++) { /* It is right; too long; or names a copy twice. */
         struct writer writer = {.data = list, .capacity = sizeof(list)};
         size_t count = LISTED_COPIES_MAX + (why == 1);
@@ -670,7 +657,7 @@ static void test_copy_list_bounds(void **state)
         write_varint(&writer, count);
         for (size_t i = 0; i < count; i++) {
             write_varint(&writer, why == 2 && i == 5 ? 4 : i);
-            write_bytes(&writer, (uint8_t[LISTED_HASH_SIZE]){0}, LISTED_HASH_SIZE);
+            write_bytes(&writer, (uint8_t[LISTED_HASH_SIZE]){}, LISTED_HASH_SIZE);
         }
         write_varint(&writer, 0);
         list_fields_write(fields, list, sizeof(list));
@@ -703,5 +690,5 @@ int main(void)
         cmocka_unit_test(test_copy_list_bounds),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

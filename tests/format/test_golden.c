@@ -25,14 +25,14 @@
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
-enum { MENTIONS_MAX = 8, ENTRIES_MAX = 16 };
+constexpr int MENTIONS_MAX = 8;
+constexpr int ENTRIES_MAX = 16;
 
 static const struct gossip_crypto *crypto;
 static struct wire_arena arena;
 
-static int start(void **state)
+static int start(void **)
 {
-    (void)state;
     crypto = gossip_crypto_sodium();
     return 0;
 }
@@ -72,7 +72,7 @@ static struct pair pair_of(const struct vectors *vectors, const char *name)
     return pair;
 }
 
-static void test_crypto(void **state)
+static void test_crypto(void **)
 {
     struct vectors *vectors = vectors_open("crypto");
     struct pair alice = pair_of(vectors, "alice");
@@ -84,7 +84,6 @@ static void test_crypto(void **state)
     size_t header_size;
     uint8_t bytes[64];
 
-    (void)state;
     message = vectors_get(vectors, "message", &message_size);
     header = vectors_get(vectors, "box.header", &header_size);
     crypto->hash(bytes, (const struct gossip_piece[]){{message, message_size}}, 1);
@@ -105,14 +104,13 @@ static void test_crypto(void **state)
     vectors_close(vectors);
 }
 
-static void test_identity(void **state)
+static void test_identity(void **)
 {
     static const char *const nodes[] = {"alice", "bob", "carol"};
     static const char *const authors[] = {"alice1", "alice2", "bob1", "carol1"};
     struct vectors *vectors = vectors_open("identity");
     uint8_t id[GOSSIP_ID_SIZE];
 
-    (void)state;
     pair_of(vectors, "cluster");
     for (size_t i = 0; i < COUNT(nodes); i++) {
         struct pair pair = pair_of(vectors, nodes[i]);
@@ -179,7 +177,7 @@ static void context_add(struct context *context, const struct frame *frame)
     while (frame_next(&entries, &entry)) {
         size_t index = (size_t)entry.mention - 1;
 
-        if (entry.id != NULL) {
+        if (entry.id != nullptr) {
             index = context->count++;
             assert_true(index < MENTIONS_MAX);
             memcpy(context->ids[index], entry.id, GOSSIP_ID_SIZE);
@@ -199,7 +197,7 @@ static void context_check(const struct context *context, const struct vectors *v
 
     assert_int_equal(size, context->count * (GOSSIP_ID_SIZE + 8));
     for (size_t i = 0; i < context->count; i++) {
-        const uint8_t *found = NULL;
+        const uint8_t *found = nullptr;
 
         for (size_t j = 0; j < size; j += GOSSIP_ID_SIZE + 8)
             if (memcmp(golden + j, context->ids[i], GOSSIP_ID_SIZE) == 0)
@@ -223,7 +221,7 @@ static void check_events(const struct vectors *vectors, const char *author,
 {
     struct chain_owner owner = owner_of(vectors, author);
     uint64_t count = vectors_number(vectors, joined(author, "count"));
-    struct chain chain = {0};
+    struct chain chain = {};
     struct context context = {.count = 0};
 
     check(vectors, joined(author, "key"), signer->key, GOSSIP_KEY_SIZE);
@@ -268,12 +266,11 @@ static void check_events(const struct vectors *vectors, const char *author,
     }
 }
 
-static void test_events(void **state)
+static void test_events(void **)
 {
     struct vectors *vectors = vectors_open("event");
     struct pair alice = pair_of(vectors, "alice");
 
-    (void)state;
     check_events(vectors, "alice1", &alice);
     check_events(vectors, "alice2", &alice);
     vectors_close(vectors);
@@ -310,21 +307,20 @@ static struct golden_run golden_run(const struct vectors *vectors, const char *n
     return run;
 }
 
-static void test_runs(void **state)
+static void test_runs(void **)
 {
     static const char *const names[] = {"a", "b", "c", "d"};
     struct vectors *vectors = vectors_open("run");
     const uint8_t *cluster = vectors_fixed(vectors, "cluster.key", GOSSIP_KEY_SIZE);
-    struct chain chain = {0};
+    struct chain chain = {};
 
-    (void)state;
     for (size_t i = 0; i < COUNT(names); i++) {
         struct golden_run run = golden_run(vectors, names[i]);
         struct chain_owner owner = {cluster, run.key, run.epoch};
         struct reader reader = {run.stream, run.size, 0, false};
 
         if (run.first == 1) /* c goes on where b has ended. */
-            chain = (struct chain){0};
+            chain = (struct chain){};
         assert_memory_equal(chain.hash, run.previous, GOSSIP_HASH_SIZE);
         for (uint64_t seq = run.first; seq <= run.last; seq++) {
             size_t size = (size_t)read_varint(&reader);
@@ -343,7 +339,7 @@ static void test_runs(void **state)
 }
 
 /* The parts of a run come together, in any order, to its stream. */
-static void test_parts(void **state)
+static void test_parts(void **)
 {
     static const char *const orders[][3] = {
         {"run_first", "run_middle", "run_last"},
@@ -354,11 +350,10 @@ static void test_parts(void **state)
     struct vectors *run_vectors = vectors_open("run");
     struct golden_run golden = golden_run(run_vectors, "a");
 
-    (void)state;
     check(vectors, "stream", golden.stream, golden.size);
     for (size_t i = 0; i < COUNT(orders); i++) {
-        struct runs runs = {0};
-        struct run *run = NULL;
+        struct runs runs = {};
+        struct run *run = nullptr;
 
         for (size_t j = 0; j < 3; j++) {
             struct wire_part part;
@@ -366,7 +361,7 @@ static void test_parts(void **state)
             size_t dropped;
             const uint8_t *message = vectors_get(vectors, orders[i][j], &size);
 
-            assert_true(run == NULL || !run_is_whole(run));
+            assert_true(run == nullptr || !run_is_whole(run));
             assert_true(wire_decode_part(&arena, message, size, &part));
             assert_int_equal(runs_take(&runs, &part.run, 0, 0, &run, &dropped), RUNS_NEW);
         }
@@ -396,7 +391,7 @@ static struct certificate golden_certificate(const struct vectors *vectors, cons
     return certificate;
 }
 
-static void test_certificates(void **state)
+static void test_certificates(void **)
 {
     static const char *const names[] = {"alice", "bob", "carol"};
     struct vectors *vectors = vectors_open("certificate");
@@ -404,7 +399,6 @@ static void test_certificates(void **state)
     struct pair alice = pair_of(vectors, "alice");
     struct certificate issuer = golden_certificate(vectors, "alice");
 
-    (void)state;
     for (size_t i = 0; i < COUNT(names); i++) {
         struct pair pair = pair_of(vectors, names[i]);
         struct certificate found = golden_certificate(vectors, names[i]);
@@ -417,7 +411,7 @@ static void test_certificates(void **state)
         assert_true(size <= GOSSIP_NAME_MAX);
         memcpy(name, bytes, size);
         certificate_make(crypto,
-                         &(struct signer){cluster.key, has_issuer ? alice.key : NULL,
+                         &(struct signer){cluster.key, has_issuer ? alice.key : nullptr,
                                           has_issuer ? alice.secret : cluster.secret},
                          pair.key, name,
                          (uint32_t)vectors_number(vectors, joined(names[i], "rights")), &made);
@@ -428,13 +422,14 @@ static void test_certificates(void **state)
         assert_string_equal(found.name, name);
         assert_int_equal(found.has_issuer, has_issuer);
         assert_true(certificate_verify(crypto, &(struct keyring){cluster.key}, &found, &issuer));
-        assert_int_equal(certificate_verify(crypto, &(struct keyring){cluster.key}, &found, NULL),
-                         !has_issuer);
+        assert_int_equal(
+            certificate_verify(crypto, &(struct keyring){cluster.key}, &found, nullptr),
+            !has_issuer);
     }
     vectors_close(vectors);
 }
 
-static void test_evictions(void **state)
+static void test_evictions(void **)
 {
     static struct eviction made;
     static struct eviction found;
@@ -446,7 +441,6 @@ static void test_evictions(void **state)
     struct pair carol = pair_of(vectors, "carol");
     struct eviction_last last[2];
 
-    (void)state;
     for (size_t i = 0; i < COUNT(last); i++) {
         const char *name = i == 0 ? "last0" : "last1";
 
@@ -462,7 +456,7 @@ static void test_evictions(void **state)
         size_t size;
 
         eviction_make(crypto,
-                      &(struct signer){cluster.key, i == 0 ? alice.key : NULL,
+                      &(struct signer){cluster.key, i == 0 ? alice.key : nullptr,
                                        i == 0 ? alice.secret : cluster.secret},
                       carol.key, last, i == 0 ? 2 : 0, &made);
         check(vectors, joined(name, "record"), made.bytes, made.size);
@@ -471,12 +465,12 @@ static void test_evictions(void **state)
         assert_true(eviction_read(crypto, record, size, &found));
         check(vectors, joined(name, "record_id"), found.id, sizeof(found.id));
         assert_true(eviction_verify(crypto, &(struct keyring){cluster.key}, &found,
-                                    i == 0 ? &issuer : NULL));
+                                    i == 0 ? &issuer : nullptr));
         assert_true(eviction_cut(&found, last[1].epoch) == (i == 0 ? last[1].seq + 1 : 1));
     }
     {
-        struct signer signer = {cluster.key, NULL, cluster.secret};
-        struct eviction_last many[GOSSIP_EVICTION_EPOCHS_MAX + 1] = {0};
+        struct signer signer = {cluster.key, nullptr, cluster.secret};
+        struct eviction_last many[GOSSIP_EVICTION_EPOCHS_MAX + 1] = {};
         uint8_t keys[2 * GOSSIP_KEY_SIZE];
 
         for (size_t i = 0; i <= GOSSIP_EVICTION_EPOCHS_MAX; i++) {
@@ -501,7 +495,7 @@ static struct proof_branch branch_of(const struct vectors *vectors, const char *
                                      uint64_t seq, uint64_t last)
 {
     struct proof_branch branch = {.link_count = (size_t)(last - seq + 1)};
-    struct chain chain = {0};
+    struct chain chain = {};
 
     for (uint64_t i = 1; i <= last; i++) {
         struct frame frame;
@@ -522,7 +516,7 @@ static struct proof_branch branch_of(const struct vectors *vectors, const char *
     return branch;
 }
 
-static void test_proofs(void **state)
+static void test_proofs(void **)
 {
     static struct proof made;
     static struct proof found;
@@ -533,7 +527,6 @@ static void test_proofs(void **state)
                                 vectors_fixed(vectors, "epoch", GOSSIP_EPOCH_SIZE)};
     uint64_t seq = vectors_number(vectors, "seq");
 
-    (void)state;
     for (size_t i = 0; i < 2; i++) {
         const char *name = i == 0 ? "fork" : "early_fork";
         struct proof_branch one = branch_of(vectors, "trunk", &owner, &carol, seq, i == 0 ? 3 : 2);
@@ -550,7 +543,7 @@ static void test_proofs(void **state)
         assert_true(proof_read(crypto, record, size, &found));
         check(vectors, joined(name, "record_id"), found.id, sizeof(found.id));
         assert_true(proof_verify(crypto, cluster.key, &found, &cut));
-        assert_int_equal(gossip_proof_check(cluster.key, record, size, NULL), GOSSIP_OK);
+        assert_int_equal(gossip_proof_check(cluster.key, record, size, nullptr), GOSSIP_OK);
         assert_true(cut == vectors_number(vectors, joined(name, "cut")));
     }
     for (size_t i = 0; i < 2; i++) {
@@ -621,17 +614,16 @@ static int write_block(struct archive_writer *writer, const struct archive_block
     return archive_write_end(writer);
 }
 
-static void test_archives(void **state)
+static void test_archives(void **)
 {
     struct vectors *vectors = vectors_open("archive");
     const char *const names[] = {"whole", "blocks"};
-    struct gossip_archive told = {0};
-    struct golden_bytes golden = {0};
+    struct gossip_archive told = {};
+    struct golden_bytes golden = {};
 
-    (void)state;
     for (size_t i = 0; i < COUNT(names); i++) {
-        struct golden_bytes again = {0};
-        struct archive_writer writer = {0};
+        struct golden_bytes again = {};
+        struct archive_writer writer = {};
         struct archive_reader reader;
         struct archive_block block;
         int result;
@@ -655,12 +647,12 @@ static void test_archives(void **state)
             assert_true(block.run.first == 1);
             if (block.run.last == 3)
                 check(vectors, "stream", block.run.stream.data, block.run.stream.size);
-            assert_true((block.run.seal != NULL) == (block.run.last == 3));
-            if (block.run.seal != NULL)
+            assert_true((block.run.seal != nullptr) == (block.run.last == 3));
+            if (block.run.seal != nullptr)
                 check(vectors, "seal", block.run.seal, GOSSIP_SIGNATURE_SIZE);
-            if (block.run.link != NULL)
+            if (block.run.link != nullptr)
                 check(vectors, "link", block.run.link, WIRE_LINK_SIZE);
-            if (block.run.witness.data != NULL)
+            if (block.run.witness.data != nullptr)
                 check(vectors, "witness", block.run.witness.data, block.run.witness.size);
         }
         assert_int_equal(result, 0);
@@ -682,7 +674,7 @@ static void check_greeting(const struct vectors *vectors, const char *name,
                            const struct members *members, enum datagram_kind kind,
                            const struct gossip_identity *sender, const struct wire_hello *message)
 {
-    const uint8_t *receiver = kind == DATAGRAM_HELLO ? NULL : members->alice->node;
+    const uint8_t *receiver = kind == DATAGRAM_HELLO ? nullptr : members->alice->node;
     uint8_t bytes[GOSSIP_HELLO_SIZE];
     struct greeting greeting;
     enum datagram_kind found;
@@ -709,7 +701,7 @@ static void check_greeting(const struct vectors *vectors, const char *name,
                                      members->bob->node));
 }
 
-static void test_greetings(void **state)
+static void test_greetings(void **)
 {
     struct vectors *vectors = vectors_open("hello");
     struct members members = members_create();
@@ -731,14 +723,13 @@ static void test_greetings(void **state)
         .counter = vectors_number(vectors, "welcome.counter"),
     };
 
-    (void)state;
     check_greeting(vectors, "hello", &members, DATAGRAM_HELLO, members.alice, &hello);
     check_greeting(vectors, "welcome", &members, DATAGRAM_WELCOME, members.bob, &welcome);
     members_destroy(&members);
     vectors_close(vectors);
 }
 
-static void test_boxes(void **state)
+static void test_boxes(void **)
 {
     static const struct {
         const char *name;
@@ -751,7 +742,6 @@ static void test_boxes(void **state)
     struct members members = members_create();
     uint8_t key[32];
 
-    (void)state;
     assert_true(pair_key(crypto, members.bob, members.alice->key, key));
     check(vectors, "pair_key", key, sizeof(key));
     assert_true(pair_key(crypto, members.alice, members.bob->key, key));
@@ -804,7 +794,7 @@ static void test_boxes(void **state)
 }
 
 /* An entry of addresses, and the bytes of an IPv4 address. */
-static void test_addresses(void **state)
+static void test_addresses(void **)
 {
     static const struct gossip_address address = {
         {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff, 127, 0, 0, 1}, 7946};
@@ -817,7 +807,6 @@ static void test_addresses(void **state)
     uint8_t bytes[128];
     size_t size;
 
-    (void)state;
     for (size_t i = 0; i < COUNT(names); i++) {
         uint8_t *entry = entries + i * (GOSSIP_ID_SIZE + ADDRESS_SIZE);
 
@@ -885,29 +874,29 @@ static void check_digest(const struct vectors *vectors, const char *field,
     check(vectors, field, bytes, size);
 }
 
-static void test_digests(void **state)
+static void test_digests(void **)
 {
-    enum { AUTHORS = 10, ALICE1 = 8 };
+    constexpr int AUTHORS = 10;
+    constexpr int ALICE1 = 8;
     struct vectors *vectors = vectors_open("digest");
     struct vectors *certificates = vectors_open("certificate");
     static const char *const members[] = {"alice", "bob", "carol"};
     const uint8_t *exchange = vectors_fixed(vectors, "exchange", GOSSIP_NONCE_SIZE);
     const uint8_t *token = vectors_fixed(vectors, "token", GOSSIP_TOKEN_SIZE);
-    struct authors all = {0};
-    struct authors one = {0};
-    struct authors none = {0};
-    struct records records = {0};
+    struct authors all = {};
+    struct authors one = {};
+    struct authors none = {};
+    struct records records = {};
     const struct signed_record *record;
     struct digest_roots no_roots;
     struct digest_roots roots;
     uint8_t entries[AUTHORS * DIGEST_ENTRY_MAX];
     uint8_t ids[3 * GOSSIP_ID_SIZE];
-    size_t offsets[AUTHORS + 1] = {0};
+    size_t offsets[AUTHORS + 1] = {};
     struct reader reader;
     struct wire_digest digest;
     uint8_t head[GOSSIP_SHORT_HASH_SIZE];
 
-    (void)state;
     digest_authors(vectors, 0, AUTHORS - 1, &all);
     digest_authors(vectors, ALICE1, ALICE1, &one);
     check(vectors, "one.author", one.items[0]->stored.id, GOSSIP_ID_SIZE);
@@ -949,7 +938,7 @@ static void test_digests(void **state)
         struct digest_entry entry;
 
         assert_true(
-            digest_entry_read(&reader, i == 0 ? NULL : all.items[i - 1]->stored.id, &entry));
+            digest_entry_read(&reader, i == 0 ? nullptr : all.items[i - 1]->stored.id, &entry));
         assert_memory_equal(entry.id, stored->id, GOSSIP_ID_SIZE);
         assert_true(entry.have == stored->have);
         assert_int_equal(entry.cut, stored->cut);
@@ -969,7 +958,7 @@ static void test_digests(void **state)
                                         .entries = {entries + offsets[3], offsets[6] - offsets[3]}};
     check_digest(vectors, "close", &digest);
     digest.step = 2;
-    digest.token = NULL;
+    digest.token = nullptr;
     digest.authors = (struct wire_list){.present = true, .entries = {entries, offsets[AUTHORS]}};
     digest.records = (struct wire_list){.present = true, .entries = {ids, sizeof(ids)}};
     check_digest(vectors, "answer", &digest);
@@ -986,7 +975,7 @@ static void test_digests(void **state)
 }
 
 /* Whole golden datagrams, to a node of bob's. */
-static void test_node_takes_datagrams(void **state)
+static void test_node_takes_datagrams(void **)
 {
     static const char *const names[] = {"pull.datagram", "part.datagram", "addresses.datagram"};
     struct vectors *vectors = vectors_open("box");
@@ -997,7 +986,6 @@ static void test_node_takes_datagrams(void **state)
     const uint8_t *data;
     size_t size;
 
-    (void)state;
     meeting_start(&meeting, true);
     data = vectors_get(vectors, "digest.datagram", &size);
     meeting_hello(&meeting, token);
@@ -1025,7 +1013,7 @@ static void test_node_takes_datagrams(void **state)
 static enum gossip_verdict tell_run(struct meeting *meeting, const struct golden_run *run,
                                     const char *author)
 {
-    enum { DATA_MAX = 500 };
+    constexpr int DATA_MAX = 500;
     struct certificate certificate = golden_certificate(meeting->certificates, author);
     struct certificate issuer = golden_certificate(meeting->certificates, "alice");
     enum gossip_verdict verdict = GOSSIP_DATAGRAM_VERDICTS;
@@ -1039,9 +1027,9 @@ static enum gossip_verdict tell_run(struct meeting *meeting, const struct golden
                     .last = run->last,
                     .size = (uint32_t)run->size,
                     .offset = (uint32_t)offset,
-                    .previous = offset == 0 ? run->previous : NULL,
+                    .previous = offset == 0 ? run->previous : nullptr,
                     .data = {run->stream + offset, left < DATA_MAX ? left : DATA_MAX},
-                    .seal = left <= DATA_MAX ? run->seal : NULL,
+                    .seal = left <= DATA_MAX ? run->seal : nullptr,
                     .has_introduction = offset == 0}};
         uint8_t message[GOSSIP_PLAIN_MAX];
         size_t size;
@@ -1079,8 +1067,8 @@ static void check_served(struct meeting *meeting, const struct golden_run *golde
         .wants = {{.author = golden->id, .first = golden->first, .last = golden->last}},
         .want_count = 1,
     };
-    struct runs runs = {0};
-    struct run *run = NULL;
+    struct runs runs = {};
+    struct run *run = nullptr;
     uint8_t message[GOSSIP_PLAIN_MAX];
     size_t size = wire_encode_pull(&pull, message, sizeof(message));
 
@@ -1137,7 +1125,7 @@ static void check_context(struct meeting *meeting, const uint8_t *id, uint64_t s
     check(vectors, field, bytes, size);
 }
 
-static void test_node_takes_runs(void **state)
+static void test_node_takes_runs(void **)
 {
     struct vectors *vectors = vectors_open("run");
     struct vectors *events = vectors_open("event");
@@ -1152,7 +1140,6 @@ static void test_node_takes_runs(void **state)
     const uint8_t *message;
     size_t size;
 
-    (void)state;
     meeting_start(&meeting, false);
     meeting_hello(&meeting, token);
     meeting_prove(&meeting, token);
@@ -1199,7 +1186,7 @@ static const struct author *take_third(struct meeting *meeting, const struct vec
     struct golden_run d = golden_run(runs, "d");
     struct golden_run a = golden_run(runs, "a");
     struct chain_owner owner = {meeting->members.cluster->key, a.key, a.epoch};
-    struct chain chain = {0};
+    struct chain chain = {};
     uint8_t token[GOSSIP_TOKEN_SIZE];
     uint8_t stream[1024];
     uint8_t inner[GOSSIP_HASH_SIZE];
@@ -1255,7 +1242,7 @@ static const struct author *take_third(struct meeting *meeting, const struct vec
     return author;
 }
 
-static void test_refused(void **state)
+static void test_refused(void **)
 {
     /* What depends on the events before it, and cannot be told from the bytes alone. */
     static const char *const by_history[] = {
@@ -1268,8 +1255,7 @@ static void test_refused(void **state)
     size_t found = 0;
     const char *field;
 
-    (void)state;
-    for (size_t i = 0; (field = vectors_field(vectors, i)) != NULL; i++) {
+    for (size_t i = 0; (field = vectors_field(vectors, i)) != nullptr; i++) {
         bool is_taken = strncmp(field, "taken.", 6) == 0;
         bool needs_history = false;
         struct meeting meeting;
@@ -1327,5 +1313,5 @@ int main(void)
         cmocka_unit_test(test_node_takes_runs), cmocka_unit_test(test_refused),
     };
 
-    return cmocka_run_group_tests(tests, start, NULL);
+    return cmocka_run_group_tests(tests, start, nullptr);
 }

@@ -18,7 +18,8 @@
 #include "gossip/sync/send/pages.h"
 #include "tests/format/golden.h"
 
-enum { ALICE = 0, PAGES = 5 };
+constexpr int ALICE = 0;
+constexpr int PAGES = 5;
 
 static const char *const pages[PAGES] = {"authors", "kept", "places", "values", "list_hash"};
 static struct vectors *vectors;
@@ -38,11 +39,10 @@ void __wrap_random_bytes(struct random_source *random, uint8_t *bytes, size_t si
         __real_random_bytes(random, bytes, size);
 }
 
-static int start(void **state)
+static int start(void **)
 {
     uint8_t token[GOSSIP_TOKEN_SIZE];
 
-    (void)state;
     vectors = vectors_open("floor");
     meeting_start(&meeting, false);
     meeting_hello(&meeting, token);
@@ -50,9 +50,8 @@ static int start(void **state)
     return 0;
 }
 
-static int end(void **state)
+static int end(void **)
 {
-    (void)state;
     meeting_end(&meeting);
     vectors_close(vectors);
     return 0;
@@ -77,7 +76,7 @@ static const char *chunk_of(size_t page, unsigned chunk)
 
 static struct reader golden(const char *field)
 {
-    struct reader reader = {0};
+    struct reader reader = {};
 
     reader.data = vectors_get(vectors, field, &reader.size);
     return reader;
@@ -127,7 +126,7 @@ static void tell_events(void)
 static void make_floor(void)
 {
     struct gossip_node *node = meeting.node;
-    struct gossip_pruned pruned = {0};
+    struct gossip_pruned pruned = {};
 
     tell_events();
     for (size_t i = 0; i < node->peers.count; i++) {
@@ -144,11 +143,10 @@ static void make_floor(void)
 }
 
 /* The kinds 12 to 16 stand as numbers here, since they too must never change. */
-static void test_node_asks_for_a_receipt(void **state)
+static void test_node_asks_for_a_receipt(void **)
 {
     struct holdings *holdings = &meeting.node->peers.items[ALICE]->holdings;
 
-    (void)state;
     tell_events();
     step();
     holdings->version = 0; /* The digest of the meeting is one of 0.1.0. */
@@ -165,16 +163,15 @@ static void test_node_asks_for_a_receipt(void **state)
     assert_int_equal(holdings->cuts, vectors_number(vectors, "cuts"));
 }
 
-static void test_node_gives_a_receipt(void **state)
+static void test_node_gives_a_receipt(void **)
 {
-    (void)state;
     make_floor();
     meeting.node->receipts.version = GOSSIP_VERSION_NUMBER(1, 2, 3);
     tell(12, "receipt_ask");
     check_sent(13, "receipt_hashing");
 }
 
-static void test_node_says_pruned(void **state)
+static void test_node_says_pruned(void **)
 {
     const struct wire_pull pull = {
         .events = GOSSIP_WINDOW_EVENTS,
@@ -184,26 +181,23 @@ static void test_node_says_pruned(void **state)
     };
     uint8_t message[GOSSIP_PLAIN_MAX];
 
-    (void)state;
     make_floor();
     meeting_tell(&meeting, MESSAGE_PULL, message,
                  wire_encode_pull(&pull, message, sizeof(message)));
     check_sent(14, "pruned");
 }
 
-static void test_node_hears_pruned(void **state)
+static void test_node_hears_pruned(void **)
 {
     const struct holdings *holdings = &meeting.node->peers.items[ALICE]->holdings;
 
-    (void)state;
     tell(14, "pruned");
     check(vectors, "writer.id", holdings->gap.author, GOSSIP_ID_SIZE);
     assert_int_equal(holdings->gap.seq, 5);
 }
 
-static void test_node_gives_pages(void **state)
+static void test_node_gives_pages(void **)
 {
-    (void)state;
     make_floor();
     meeting.node->peers.items[ALICE]->holdings.version = 0; /* Its digest was one of 0.1.0. */
     for (size_t page = 0; page < PAGES; page++) {
@@ -213,9 +207,8 @@ static void test_node_gives_pages(void **state)
     }
 }
 
-static void test_node_fetches_pages(void **state)
+static void test_node_fetches_pages(void **)
 {
-    (void)state;
     for (size_t page = 0; page < PAGES; page++) {
         struct reader bytes = golden(field_of(page, "query"));
         struct fetch fetch;
@@ -247,7 +240,7 @@ static void check_excerpt(const char *field, bool is_sealed)
         &node->authors.items[authors_find(&node->authors, golden("writer.id").data)]->stored;
     const struct chain_owner owner = {node->identity->cluster, author->key, author->epoch};
     uint8_t hash[GOSSIP_HASH_SIZE];
-    struct writer again = {0};
+    struct writer again = {};
     struct excerpt excerpt;
 
     assert_true(excerpt_read(golden(field).data, golden(field).size, &excerpt));
@@ -259,9 +252,8 @@ static void check_excerpt(const char *field, bool is_sealed)
     free(again.data);
 }
 
-static void test_excerpts(void **state)
+static void test_excerpts(void **)
 {
-    (void)state;
     tell_events();
     check_excerpt("excerpt", true);
     check_excerpt("excerpt_unsealed", false); /* No cut vouches for it. */
@@ -279,5 +271,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_excerpts, start, end),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -64,14 +64,13 @@ static void admit(struct gossip_identity *identity, const struct gossip_identity
     identity->issuer = issuer->certificate;
 }
 
-static void test_create(void **state)
+static void test_create(void **)
 {
     struct fixed_time time = {{&fixed_ops}, 7, false};
     struct gossip_cluster *cluster = cluster_of(1);
-    struct gossip_cluster *no_cluster = NULL;
-    struct gossip_identity *identity = NULL;
+    struct gossip_cluster *no_cluster = nullptr;
+    struct gossip_identity *identity = nullptr;
 
-    (void)state;
     for (int i = 0; i < GOSSIP_SEED_SIZE; i++) {
         assert_int_equal(cluster->seed[i], 1 + i);
         assert_int_equal(cluster->gate[i], 1 + GOSSIP_SEED_SIZE + i);
@@ -97,11 +96,11 @@ static void test_create(void **state)
     assert_true(identity_is_sound(gossip_crypto_sodium(), identity));
     gossip_identity_destroy(identity);
     gossip_cluster_destroy(cluster);
-    gossip_identity_destroy(NULL);
-    gossip_cluster_destroy(NULL);
+    gossip_identity_destroy(nullptr);
+    gossip_cluster_destroy(nullptr);
 }
 
-static void test_cluster_text(void **state)
+static void test_cluster_text(void **)
 {
     struct gossip_cluster *cluster = cluster_of(200);
     struct gossip_cluster *again;
@@ -109,7 +108,6 @@ static void test_cluster_text(void **state)
     char text_again[GOSSIP_IDENTITY_TEXT_MAX];
     size_t line = 77;
 
-    (void)state;
     gossip_cluster_to_text(cluster, text);
     for (size_t cut = 0; cut < 2; cut++) { /* With and without the last newline. */
         assert_int_equal(gossip_cluster_from_text(text, strlen(text) - cut, &again, &line),
@@ -131,7 +129,7 @@ static void check_identity_text(const struct gossip_identity *identity)
 
     gossip_identity_to_text(identity, text);
     for (size_t cut = 0; cut < 2; cut++) {
-        assert_int_equal(gossip_identity_from_text(text, strlen(text) - cut, &again, NULL),
+        assert_int_equal(gossip_identity_from_text(text, strlen(text) - cut, &again, nullptr),
                          GOSSIP_OK);
         assert_memory_equal(again->seed, identity->seed, GOSSIP_SEED_SIZE);
         assert_memory_equal(again->key, identity->key, GOSSIP_KEY_SIZE);
@@ -155,7 +153,7 @@ static void save_as(const char *text, const char *mark, const char *ending, cons
                     char ret_saved[2 * GOSSIP_IDENTITY_TEXT_MAX])
 {
     strcpy(ret_saved, mark);
-    for (const char *end; (end = strchr(text, '\n')) != NULL; text = end + 1) {
+    for (const char *end; (end = strchr(text, '\n')) != nullptr; text = end + 1) {
         strncat(ret_saved, text, (size_t)(end - text));
         strcat(ret_saved, ending);
         strcat(ret_saved, "\n");
@@ -163,7 +161,7 @@ static void save_as(const char *text, const char *mark, const char *ending, cons
     strcat(ret_saved, rest);
 }
 
-static void test_saved_by_editors(void **state)
+static void test_saved_by_editors(void **)
 {
     static const struct {
         const char *mark;
@@ -179,20 +177,19 @@ static void test_saved_by_editors(void **state)
     char text[GOSSIP_IDENTITY_TEXT_MAX];
     char saved[2 * GOSSIP_IDENTITY_TEXT_MAX];
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct gossip_cluster *cluster_again;
         struct gossip_identity *identity_again;
 
         gossip_cluster_to_text(cluster, text);
         save_as(text, cases[i].mark, cases[i].ending, cases[i].rest, saved);
-        assert_int_equal(gossip_cluster_from_text(saved, strlen(saved), &cluster_again, NULL),
+        assert_int_equal(gossip_cluster_from_text(saved, strlen(saved), &cluster_again, nullptr),
                          GOSSIP_OK);
         assert_memory_equal(cluster_again, cluster, sizeof(*cluster));
         gossip_cluster_destroy(cluster_again);
         gossip_identity_to_text(identity, text);
         save_as(text, cases[i].mark, cases[i].ending, cases[i].rest, saved);
-        assert_int_equal(gossip_identity_from_text(saved, strlen(saved), &identity_again, NULL),
+        assert_int_equal(gossip_identity_from_text(saved, strlen(saved), &identity_again, nullptr),
                          GOSSIP_OK);
         assert_memory_equal(identity_again->seed, identity->seed, GOSSIP_SEED_SIZE);
         gossip_identity_destroy(identity_again);
@@ -201,13 +198,12 @@ static void test_saved_by_editors(void **state)
     gossip_cluster_destroy(cluster);
 }
 
-static void test_identity_text(void **state)
+static void test_identity_text(void **)
 {
     struct gossip_cluster *cluster = cluster_of(1);
     struct gossip_identity *issuer = identity_of(cluster, LONGEST_NAME, UINT32_MAX, 100);
     struct gossip_identity *identity = identity_of(cluster, LONGEST_NAME, UINT32_MAX, 150);
 
-    (void)state;
     check_identity_text(issuer);
     admit(identity, issuer); /* The longest text there can be. */
     check_identity_text(identity);
@@ -226,7 +222,7 @@ static struct lines split(const char *text)
 {
     struct lines lines = {.count = 0};
 
-    for (const char *end; (end = strchr(text, '\n')) != NULL; text = end + 1) {
+    for (const char *end; (end = strchr(text, '\n')) != nullptr; text = end + 1) {
         assert_true(end - text < 500 && lines.count < 7);
         memcpy(lines.lines[lines.count], text, (size_t)(end - text));
         lines.lines[lines.count++][end - text] = '\0';
@@ -309,13 +305,12 @@ static size_t damage_line(struct lines *lines, size_t index, enum damage damage)
     return index + 1;
 }
 
-static void test_damaged_cluster_lines(void **state)
+static void test_damaged_cluster_lines(void **)
 {
     struct gossip_cluster *cluster = cluster_of(1);
-    struct gossip_cluster *again = NULL;
+    struct gossip_cluster *again = nullptr;
     char text[GOSSIP_IDENTITY_TEXT_MAX];
 
-    (void)state;
     gossip_cluster_to_text(cluster, text);
     assert_int_equal(split(text).count, 3);
     for (size_t index = 0; index < 3; index++) {
@@ -338,15 +333,14 @@ static void test_damaged_cluster_lines(void **state)
     gossip_cluster_destroy(cluster);
 }
 
-static void test_damaged_identity_lines(void **state)
+static void test_damaged_identity_lines(void **)
 {
     struct gossip_cluster *cluster = cluster_of(1);
     struct gossip_identity *issuer = identity_of(cluster, "issuer", GOSSIP_RIGHT_ADMIT, 100);
     struct gossip_identity *identity = identity_of(cluster, "node", 0, 150);
-    struct gossip_identity *again = NULL;
+    struct gossip_identity *again = nullptr;
     char text[GOSSIP_IDENTITY_TEXT_MAX];
 
-    (void)state;
     admit(identity, issuer);
     gossip_identity_to_text(identity, text);
     assert_int_equal(split(text).count, 6);
@@ -372,7 +366,7 @@ static void test_damaged_identity_lines(void **state)
                          line);
         }
     }
-    assert_int_equal(gossip_identity_from_text("", 0, &again, NULL), GOSSIP_ERR_INVALID);
+    assert_int_equal(gossip_identity_from_text("", 0, &again, nullptr), GOSSIP_ERR_INVALID);
     assert_null(again);
     gossip_identity_destroy(identity);
     gossip_identity_destroy(issuer);
@@ -380,7 +374,7 @@ static void test_damaged_identity_lines(void **state)
 }
 
 /* Of all that stands in the text only the cluster secret vouches for nothing. */
-static void test_every_character_counts(void **state)
+static void test_every_character_counts(void **)
 {
     struct gossip_cluster *cluster = cluster_of(1);
     struct gossip_identity *issuer = identity_of(cluster, "i", GOSSIP_RIGHT_ADMIT, 100);
@@ -388,7 +382,6 @@ static void test_every_character_counts(void **state)
     char text[GOSSIP_IDENTITY_TEXT_MAX];
     const char *secret;
 
-    (void)state;
     admit(identity, issuer);
     gossip_identity_to_text(identity, text);
     secret = strstr(text, "\nsecret ");
@@ -396,12 +389,12 @@ static void test_every_character_counts(void **state)
     secret += strlen("\nsecret ");
     for (char *at = text; *at != '\0'; at++) {
         bool is_secret = at >= secret && at < secret + 2 * GOSSIP_CLUSTER_SECRET_SIZE;
-        struct gossip_identity *again = NULL;
+        struct gossip_identity *again = nullptr;
         char kept = *at;
         int error;
 
         *at = kept == '0' ? '1' : '0';
-        error = gossip_identity_from_text(text, strlen(text), &again, NULL);
+        error = gossip_identity_from_text(text, strlen(text), &again, nullptr);
         if (is_secret) {
             assert_int_equal(error, GOSSIP_OK);
             assert_memory_not_equal(again->gate, identity->gate, GOSSIP_CLUSTER_SECRET_SIZE);
@@ -419,7 +412,7 @@ static void test_every_character_counts(void **state)
 }
 
 /* Well formed, and not what it says. */
-static void test_unsound(void **state)
+static void test_unsound(void **)
 {
     const struct gossip_crypto *crypto = gossip_crypto_sodium();
     struct gossip_cluster *cluster = cluster_of(1);
@@ -427,23 +420,22 @@ static void test_unsound(void **state)
     struct gossip_identity *identity = identity_of(cluster, "node", 0, 100);
     struct gossip_identity *stranger = identity_of(other, "node", 3, 110);
     struct gossip_identity *second = identity_of(cluster, "second", 0, 120);
-    struct gossip_identity *again = NULL;
+    struct gossip_identity *again = nullptr;
     struct gossip_identity changed;
     char text[GOSSIP_IDENTITY_TEXT_MAX];
 
-    (void)state;
     changed = *identity;
     changed.certificate = second->certificate; /* Of another node of the cluster. */
     assert_false(identity_is_sound(crypto, &changed));
     gossip_identity_to_text(&changed, text);
-    assert_int_equal(gossip_identity_from_text(text, strlen(text), &again, NULL),
+    assert_int_equal(gossip_identity_from_text(text, strlen(text), &again, nullptr),
                      GOSSIP_ERR_FORGED);
 
     changed = *identity;
     memcpy(changed.cluster, other->key, GOSSIP_KEY_SIZE); /* Of another cluster. */
     assert_false(identity_is_sound(crypto, &changed));
     gossip_identity_to_text(&changed, text);
-    assert_int_equal(gossip_identity_from_text(text, strlen(text), &again, NULL),
+    assert_int_equal(gossip_identity_from_text(text, strlen(text), &again, nullptr),
                      GOSSIP_ERR_FORGED);
 
     changed = *identity;
@@ -464,7 +456,7 @@ static void test_unsound(void **state)
     admit(&changed, second); /* ... and by one without the right. */
     assert_false(identity_is_sound(crypto, &changed));
     gossip_identity_to_text(&changed, text);
-    assert_int_equal(gossip_identity_from_text(text, strlen(text), &again, NULL),
+    assert_int_equal(gossip_identity_from_text(text, strlen(text), &again, nullptr),
                      GOSSIP_ERR_FORGED);
     changed.has_issuer = false; /* An issuer is named and not there. */
     assert_false(identity_is_sound(crypto, &changed));
@@ -493,5 +485,5 @@ int main(void)
         cmocka_unit_test(test_unsound),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

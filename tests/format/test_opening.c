@@ -28,7 +28,7 @@ static void assert_written(const struct opening *opening, const char *expected)
     assert_memory_equal(nonce, expected, sizeof(nonce));
 }
 
-static void test_each_stage_with_and_without_a_list(void **state)
+static void test_each_stage_with_and_without_a_list(void **)
 {
     static const struct {
         enum fill_stage stage;
@@ -42,7 +42,6 @@ static void test_each_stage_with_and_without_a_list(void **state)
     /* This id looks like a stage. */
     const struct opening list = {.asks_for_list = true, .first = {'f', 'i', 'l', 2}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct opening opening = {.stage = cases[i].stage, .hops = cases[i].hops};
 
@@ -55,11 +54,10 @@ static void test_each_stage_with_and_without_a_list(void **state)
     assert_read("....fil\002listtree", &list);
 }
 
-static void test_other_bytes_read_as_filled(void **state)
+static void test_other_bytes_read_as_filled(void **)
 {
     const struct opening plain = {.is_too_old = true, .stage = FILL_DONE};
 
-    (void)state;
     assert_read("................", &plain);
     assert_read(".......\003........", &plain);
     assert_read("....fil\021........", &plain);
@@ -74,5 +72,5 @@ int main(void)
         cmocka_unit_test(test_other_bytes_read_as_filled),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -12,10 +12,8 @@
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
-enum {
-    LINKS_MAX = PROOF_LINKS_MAX + 1, /* One too many can be written. */
-    RAW_MAX = PROOF_MAX + 256,
-};
+constexpr int LINKS_MAX = PROOF_LINKS_MAX + 1; /* One too many can be written. */
+constexpr int RAW_MAX = PROOF_MAX + 256;
 
 static const struct gossip_crypto *crypto;
 static uint8_t cluster[GOSSIP_KEY_SIZE];
@@ -27,11 +25,10 @@ static const uint8_t epoch[GOSSIP_EPOCH_SIZE] = {1, 2, 3, 4, 5, 6, 7, 8};
 static const uint8_t other_epoch[GOSSIP_EPOCH_SIZE] = {1, 2, 3, 4, 5, 6, 7, 9};
 static const struct chain_owner owner = {cluster, key, epoch};
 
-static int start(void **state)
+static int start(void **)
 {
     uint8_t seed[GOSSIP_SEED_SIZE];
 
-    (void)state;
     crypto = gossip_crypto_sodium();
     memset(seed, 1, sizeof(seed));
     crypto->key_pair(seed, cluster, secret);
@@ -201,7 +198,7 @@ static uint64_t cut_of(const struct raw *raw)
 }
 
 /* How far a branch may lead. */
-static void test_lengths(void **state)
+static void test_lengths(void **)
 {
     static const struct {
         uint64_t seq;
@@ -227,7 +224,6 @@ static void test_lengths(void **state)
         {GOSSIP_COUNTER_MAX + 1, 1, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(cases); i++) {
         struct raw raw = raw_proof(cases[i].seq, cases[i].links, 1);
 
@@ -238,11 +234,10 @@ static void test_lengths(void **state)
     }
 }
 
-static void test_cut(void **state)
+static void test_cut(void **)
 {
     struct raw raw = raw_proof(5, 2, 3);
 
-    (void)state;
     assert_true(cut_of(&raw) == 5);
     raw.b.previous[31] ^= 1; /* The hashes before it differ as well. */
     finish(&raw);
@@ -260,13 +255,12 @@ static void test_cut(void **state)
     assert_true(cut_of(&raw) == 8);
 }
 
-static void test_rules(void **state)
+static void test_rules(void **)
 {
     struct raw sound = raw_proof(5, 3, 3);
     struct raw raw = sound;
     struct raw_branch branch;
 
-    (void)state;
     assert_true(cut_of(&sound) == 5);
 
     raw.type = GOSSIP_SIGNED_EVICTION;
@@ -370,14 +364,13 @@ static void test_rules(void **state)
     assert_true(cut_of(&raw) == 0);
 }
 
-static bool no_key_is_valid(const uint8_t *unused)
+static bool no_key_is_valid(const uint8_t *)
 {
-    (void)unused;
     return false;
 }
 
 /* Of a key that is unfit for a member, libraries do not agree which signatures fit. */
-static void test_unfit_key(void **state)
+static void test_unfit_key(void **)
 {
     static struct proof proof;
     struct gossip_crypto strict = *crypto;
@@ -385,7 +378,6 @@ static void test_unfit_key(void **state)
     uint8_t bytes[RAW_MAX];
     uint64_t cut;
 
-    (void)state;
     strict.key_valid = no_key_is_valid;
     assert_true(proof_read(crypto, bytes, write_raw(&raw, bytes), &proof));
     assert_true(proof_verify(crypto, cluster, &proof, &cut));
@@ -437,7 +429,7 @@ static void check_made(const struct raw *raw, uint64_t cut)
     assert_true(found_cut == cut);
 }
 
-static void test_round_trip(void **state)
+static void test_round_trip(void **)
 {
     static struct proof longest;
     uint64_t seed = random_start();
@@ -445,7 +437,6 @@ static void test_round_trip(void **state)
     struct proof_branch a = to_branch(&raw.a);
     struct proof_branch b = to_branch(&raw.b);
 
-    (void)state;
     check_made(&raw, raw.seq);
     proof_make(crypto, &owner, raw.seq, &a, &b, &longest);
     assert_int_equal(longest.size, PROOF_MAX); /* What the constant promises. */
@@ -466,12 +457,11 @@ static void test_round_trip(void **state)
 }
 
 /* Nobody signs a proof as such, and still nothing in it can be changed. */
-static void test_every_bit(void **state)
+static void test_every_bit(void **)
 {
     struct raw proofs[] = {raw_proof(5, 2, 1), raw_proof(64, 1, 1), raw_proof(1, 1, 2)};
     uint8_t bytes[RAW_MAX];
 
-    (void)state;
     for (size_t i = 0; i < COUNT(proofs); i++) {
         size_t size = write_raw(&proofs[i], bytes);
 
@@ -497,5 +487,5 @@ int main(void)
         cmocka_unit_test(test_round_trip), cmocka_unit_test(test_every_bit),
     };
 
-    return cmocka_run_group_tests(tests, start, NULL);
+    return cmocka_run_group_tests(tests, start, nullptr);
 }

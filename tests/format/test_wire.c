@@ -18,7 +18,7 @@
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
-enum { BUFFER_SIZE = 65536 };
+constexpr int BUFFER_SIZE = 65536;
 
 static struct wire_arena arena;
 static struct record_arena small_arena;
@@ -41,7 +41,7 @@ static bool coin(void)
 
 static const uint8_t *maybe(size_t size)
 {
-    return coin() ? some(size) : NULL;
+    return coin() ? some(size) : nullptr;
 }
 
 static struct wire_bytes some_bytes(size_t size_min, size_t size_max)
@@ -55,13 +55,13 @@ static struct wire_bytes some_bytes(size_t size_min, size_t size_max)
 
 static struct wire_bytes maybe_bytes(size_t size_max)
 {
-    return coin() ? some_bytes(0, size_max) : (struct wire_bytes){NULL, 0};
+    return coin() ? some_bytes(0, size_max) : (struct wire_bytes){nullptr, 0};
 }
 
 /* A multiple of size, or absent. */
 static struct wire_bytes maybe_entries(size_t size, size_t count_max)
 {
-    struct wire_bytes bytes = {NULL, 0};
+    struct wire_bytes bytes = {nullptr, 0};
 
     if (coin()) {
         bytes.size = size * random_below(&seed, count_max + 1);
@@ -94,7 +94,7 @@ static void some_range(uint64_t *ret_first, uint64_t *ret_last)
 
 static bool same(const uint8_t *a, const uint8_t *b, size_t size)
 {
-    return a == NULL || b == NULL ? a == b : memcmp(a, b, size) == 0;
+    return a == nullptr || b == nullptr ? a == b : memcmp(a, b, size) == 0;
 }
 
 static bool same_bytes(struct wire_bytes a, struct wire_bytes b)
@@ -236,8 +236,8 @@ static void some_run(struct wire_run_part *run)
     run->author = some(GOSSIP_ID_SIZE);
     some_range(&run->first, &run->last);
     some_slice(coin() ? 900 : GOSSIP_RUN_SIZE_MAX, &run->size, &run->offset, &run->data);
-    run->previous = run->offset == 0 ? some(GOSSIP_HASH_SIZE) : NULL;
-    run->seal = run->link = NULL;
+    run->previous = run->offset == 0 ? some(GOSSIP_HASH_SIZE) : nullptr;
+    run->seal = run->link = nullptr;
     if (run->offset + run->data.size == run->size && coin())
         run->seal = some(GOSSIP_SIGNATURE_SIZE);
     else if (run->offset + run->data.size == run->size && coin())
@@ -295,7 +295,7 @@ static void some_addresses(struct wire_addresses *addresses)
     do {
         addresses->ask = maybe_entries(GOSSIP_ID_SIZE, 20);
         addresses->entries = maybe_entries(GOSSIP_ID_SIZE + 18, 20);
-    } while (addresses->ask.data == NULL && addresses->entries.data == NULL);
+    } while (addresses->ask.data == nullptr && addresses->entries.data == nullptr);
 }
 
 static bool same_addresses(const struct wire_addresses *a, const struct wire_addresses *b)
@@ -395,7 +395,7 @@ static void some_hashes(struct wire_hashes *hashes)
     hashes->have = some_number() % (GOSSIP_COUNTER_MAX + 1);
     hashes->entries.size = WIRE_HASHES_ENTRY_SIZE * random_below(&seed, GOSSIP_HASHES_MAX + 1);
     hashes->entries.data = some(hashes->entries.size);
-    hashes->boot = (struct wire_bytes){NULL, 0};
+    hashes->boot = (struct wire_bytes){nullptr, 0};
     if (coin())
         hashes->boot = some_bytes(1 + GOSSIP_SIGNATURE_SIZE + 1, 300);
 }
@@ -408,14 +408,15 @@ static bool same_hashes(const struct wire_hashes *a, const struct wire_hashes *b
 
 static void some_spread(struct wire_spread *spread)
 {
-    struct wire_bytes none = {NULL, 0};
+    struct wire_bytes none = {nullptr, 0};
 
     do {
         spread->hears = coin() ? none : maybe_entries(GOSSIP_ID_SIZE, GOSSIP_SPREAD_IDS);
         spread->misses =
-            spread->hears.data != NULL ? none : maybe_entries(GOSSIP_ID_SIZE, GOSSIP_SPREAD_IDS);
-        spread->prune = coin() ? some(GOSSIP_ID_SIZE) : NULL;
-    } while (spread->hears.data == NULL && spread->misses.data == NULL && spread->prune == NULL);
+            spread->hears.data != nullptr ? none : maybe_entries(GOSSIP_ID_SIZE, GOSSIP_SPREAD_IDS);
+        spread->prune = coin() ? some(GOSSIP_ID_SIZE) : nullptr;
+    } while (spread->hears.data == nullptr && spread->misses.data == nullptr &&
+             spread->prune == nullptr);
 }
 
 static bool same_spread(const struct wire_spread *a, const struct wire_spread *b)
@@ -427,10 +428,10 @@ static bool same_spread(const struct wire_spread *a, const struct wire_spread *b
 static void some_tree(struct wire_tree *tree)
 {
     tree->exchange = some(GOSSIP_NONCE_SIZE);
-    tree->ranges = tree->authors = (struct wire_bytes){NULL, 0};
+    tree->ranges = tree->authors = (struct wire_bytes){nullptr, 0};
     if (coin())
         tree->ranges = some_bytes(1, 300);
-    if (tree->ranges.data == NULL || coin())
+    if (tree->ranges.data == nullptr || coin())
         tree->authors = some_bytes(1, 300);
 }
 
@@ -587,9 +588,8 @@ static size_t make(enum kind kind, union message *message, uint8_t *buffer)
     return size;
 }
 
-static int start(void **state)
+static int start(void **)
 {
-    (void)state;
     seed = random_start();
     for (size_t i = 0; i < sizeof(pool); i++)
         pool[i] = (uint8_t)random_next(&seed);
@@ -623,21 +623,19 @@ static void check_depth(const ProtobufCMessageDescriptor *message, unsigned leve
     }
 }
 
-static void test_schema(void **state)
+static void test_schema(void **)
 {
-    (void)state;
     for (enum kind kind = 0; kind < KINDS; kind++)
         check_depth(codecs[kind].descriptor, GOSSIP_MESSAGE_DEPTH);
 }
 
-static void test_round_trip(void **state)
+static void test_round_trip(void **)
 {
     static union message made;
     static union message taken;
     static uint8_t buffer[BUFFER_SIZE];
     static uint8_t tight[BUFFER_SIZE + 1];
 
-    (void)state;
     for (unsigned i = 0; i < 2000; i++) {
         enum kind kind = i % KINDS;
         size_t size = make(kind, &made, buffer);
@@ -682,13 +680,12 @@ static bool ends_a_field(const uint8_t *data, size_t size)
     return offset == size;
 }
 
-static void test_truncation(void **state)
+static void test_truncation(void **)
 {
     static union message message;
     static uint8_t buffer[BUFFER_SIZE];
     unsigned taken = 0;
 
-    (void)state;
     for (unsigned i = 0; i < 25 * KINDS; i++) {
         enum kind kind = i % KINDS;
         size_t size = make(kind, &message, buffer);
@@ -1020,17 +1017,16 @@ static size_t read_hex(const char *hex, uint8_t *buffer)
     for (size_t i = 0; i < size; i++) {
         char digits[3] = {hex[2 * i], hex[2 * i + 1], '\0'};
 
-        buffer[i] = (uint8_t)strtoul(digits, NULL, 16);
+        buffer[i] = (uint8_t)strtoul(digits, nullptr, 16);
     }
     return size;
 }
 
-static void test_rules(void **state)
+static void test_rules(void **)
 {
     static union message message;
     static uint8_t buffer[BUFFER_SIZE];
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rules); i++) {
         size_t size = read_hex(rules[i].hex, buffer);
 
@@ -1043,7 +1039,7 @@ static void test_rules(void **state)
 }
 
 /* The most of what is repeated is taken, whatever else it holds, and one more is refused. */
-static void test_counts(void **state)
+static void test_counts(void **)
 {
     static union message message;
     static union message taken;
@@ -1052,12 +1048,11 @@ static void test_counts(void **state)
     size_t base;
     size_t size;
 
-    (void)state;
     memset(&message, 0, sizeof(message));
     message.pull.want_count = GOSSIP_WANTS_MAX;
     for (size_t i = 0; i < GOSSIP_WANTS_MAX; i++) {
         message.pull.wants[i] = (struct wire_want){
-            some(GOSSIP_ID_SIZE), GOSSIP_COUNTER_MAX, GOSSIP_COUNTER_MAX, {{0}}, GOSSIP_GAPS_MAX};
+            some(GOSSIP_ID_SIZE), GOSSIP_COUNTER_MAX, GOSSIP_COUNTER_MAX, {{}}, GOSSIP_GAPS_MAX};
         for (size_t k = 0; k < GOSSIP_GAPS_MAX; k++)
             message.pull.wants[i].gaps[k] = (struct wire_gap){UINT32_MAX, UINT32_MAX};
     }
@@ -1124,14 +1119,12 @@ static size_t repeat(const char *hex, size_t count, uint8_t *buffer)
 }
 
 /* What would make protobuf-c alone take memory and stack by the megabyte. */
-static void test_bombs(void **state)
+static void test_bombs(void **)
 {
     static union message message;
     static uint8_t buffer[2 * BUFFER_SIZE];
     struct writer writer;
     size_t size;
-
-    (void)state;
 
     /* Empty messages cost nothing: the walk refuses the first. */
     size = read_hex(PULL_ALL, buffer);
@@ -1234,7 +1227,7 @@ static size_t mutate(uint8_t *buffer, size_t size, const uint8_t *other, size_t 
     }
 }
 
-static void test_mutations(void **state)
+static void test_mutations(void **)
 {
     static union message message;
     static uint8_t buffer[2 * BUFFER_SIZE];
@@ -1242,7 +1235,6 @@ static void test_mutations(void **state)
     unsigned rounds = random_rounds(200000);
     unsigned taken = 0;
 
-    (void)state;
     for (unsigned i = 0; i < rounds; i++) {
         enum kind kind = i % KINDS;
         size_t other_size = make(kind, &message, other);
@@ -1276,17 +1268,16 @@ static void check_abort(enum kind kind, const union message *message)
     assert_int_equal(WTERMSIG(status), SIGABRT);
 }
 
-static void test_own_mistakes(void **state)
+static void test_own_mistakes(void **)
 {
     static union message message;
     static uint8_t buffer[BUFFER_SIZE];
 
-    (void)state;
     for (enum kind kind = 0; kind < KINDS; kind++) {
         make(kind, &message, buffer);
         switch (kind) {
         case HELLO:
-            message.hello.nonce = NULL;
+            message.hello.nonce = nullptr;
             break;
         case DIGEST:
             message.digest.step = 4;
@@ -1324,7 +1315,7 @@ static void test_own_mistakes(void **state)
                 (GOSSIP_SPREAD_IDS + 1) * GOSSIP_ID_SIZE;
             break;
         case TREE:
-            message.tree.ranges = message.tree.authors = (struct wire_bytes){NULL, 0};
+            message.tree.ranges = message.tree.authors = (struct wire_bytes){nullptr, 0};
             break;
         case KINDS:
             break;
@@ -1334,12 +1325,11 @@ static void test_own_mistakes(void **state)
 }
 
 /* A message without any field has no bytes, and there is nothing to send. */
-static void test_nothing_to_say(void **state)
+static void test_nothing_to_say(void **)
 {
-    const struct wire_addresses addresses = {.ask = {NULL, 0}};
+    const struct wire_addresses addresses = {.ask = {nullptr, 0}};
     uint8_t buffer[1];
 
-    (void)state;
     assert_int_equal(wire_encode_addresses(&addresses, buffer, sizeof(buffer)), 0);
 }
 
@@ -1411,11 +1401,10 @@ static void take_golden(const struct vectors *vectors, enum kind kind, const cha
         fail_msg("%s is refused", field);
 }
 
-static void test_golden(void **state)
+static void test_golden(void **)
 {
     static union message message;
 
-    (void)state;
     for (size_t i = 0; i < COUNT(golden); i++) {
         struct vectors *vectors = vectors_open(golden[i].file);
 
@@ -1442,13 +1431,12 @@ static void check_number(const struct vectors *vectors, const char *field, uint6
 }
 
 /* Fields that are swapped both ways would survive a round trip; here they show. */
-static void test_golden_fields(void **state)
+static void test_golden_fields(void **)
 {
     static union message message;
     struct vectors *vectors;
     struct vectors *run;
 
-    (void)state;
     vectors = vectors_open("hello");
     take_golden(vectors, HELLO, "welcome.message", &message);
     check_number(vectors, "welcome.boot_count", message.hello.boot_count);
@@ -1549,5 +1537,5 @@ int main(void)
         cmocka_unit_test(test_golden_fields),
     };
 
-    return cmocka_run_group_tests(tests, start, NULL);
+    return cmocka_run_group_tests(tests, start, nullptr);
 }

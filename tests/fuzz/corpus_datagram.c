@@ -17,7 +17,9 @@
 #include "tests/fuzz/fuzz_datagram.h"
 #include "tests/fuzz/partner.h"
 
-enum { KINDS = 8 + MESSAGE_KINDS, OF_EACH = 3, PROGRAM_MAX = 4096 };
+constexpr int KINDS = 8 + MESSAGE_KINDS;
+constexpr int OF_EACH = 3;
+constexpr int PROGRAM_MAX = 4096;
 
 struct recorder {
     struct world *world;
@@ -35,7 +37,7 @@ static void write_program(const char *directory, const char *name, const uint8_t
 
     snprintf(path, sizeof(path), "%s/%s", directory, name);
     file = fopen(path, "wb");
-    if (file == NULL) {
+    if (file == nullptr) {
         perror(path);
         exit(EXIT_FAILURE);
     }
@@ -295,7 +297,7 @@ int main(int argc, char **argv)
     static const struct virtual_link link = {.latency_ms = 5, .jitter_ms = 35, .loss_ppm = 200000};
     struct world_options options = {.seed = 1, .nodes = 3, .crypto = WORLD_SODIUM};
     static const uint8_t large[8000];
-    struct recorder recorder = {0};
+    struct recorder recorder = {};
 
     if (argc != 2) {
         fprintf(stderr, "usage: corpus_datagram DIRECTORY\n");

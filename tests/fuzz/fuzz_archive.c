@@ -6,7 +6,6 @@
  * store holds then fits. A program that begins with 'p' makes the archive of a pruned store.
  */
 #include <assert.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -18,15 +17,13 @@
 #include "gossip/format/proof.h"
 #include "gossip/library/service.h"
 
-enum {
-    MEMBERS = 2,
-    EVENTS =
-        6, /* Of the first member; the second says the same up to the fourth, then other things. */
-    BRANCHES = 2,
-    BODY_SIZE = 17,
-    BLOCKS_MAX = 60,
-    ARCHIVE_SIZE_MAX = 65536,
-};
+constexpr int MEMBERS = 2;
+/* Of the first member; the second says the same up to the fourth, then other things. */
+constexpr int EVENTS = 6;
+constexpr int BRANCHES = 2;
+constexpr int BODY_SIZE = 17;
+constexpr int BLOCKS_MAX = 60;
+constexpr int ARCHIVE_SIZE_MAX = 65536;
 
 enum operation {
     RECORD,  /* Which (1). */
@@ -73,7 +70,7 @@ static void prepare(void)
     struct chain_owner owner;
     int error;
 
-    if (cluster != NULL)
+    if (cluster != nullptr)
         return;
     error = cluster_make(crypto, seed, seed, &cluster);
     assert(error == GOSSIP_OK);
@@ -85,7 +82,7 @@ static void prepare(void)
     }
     owner = (struct chain_owner){cluster->key, members[0]->key, epoch};
     for (unsigned branch = 0; branch < BRANCHES; branch++) {
-        struct chain chain = {0};
+        struct chain chain = {};
 
         for (unsigned i = 0; i < EVENTS; i++) {
             /* Stamp, kind, no entries, a key, and a value of one byte. */
@@ -228,7 +225,10 @@ static void fill_run(struct work *work)
 /* Returns the kind of the block. */
 static uint8_t fill_item(struct work *work)
 {
-    enum { IS_VALUE = 1, IS_START = 2, IS_UNSEALED = 4, FORMS = 8 };
+    constexpr int IS_VALUE = 1;
+    constexpr int IS_START = 2;
+    constexpr int IS_UNSEALED = 4;
+    constexpr int FORMS = 8;
     unsigned branch = (unsigned)read_choice(work, BRANCHES);
     unsigned seq = 2 + (unsigned)read_choice(work, EVENTS - 1);
     uint64_t form = read_choice(work, FORMS);
@@ -241,12 +241,12 @@ static uint8_t fill_item(struct work *work)
                               .hash = chain->hash,
                               .previous = shown.previous,
                               .mentions_hash = chain->mentions_hash,
-                              .seal = form & IS_UNSEALED ? NULL : shown.seal,
+                              .seal = form & IS_UNSEALED ? nullptr : shown.seal,
                               .link_count = EVENTS - seq,
                               .links = (const uint8_t *)links,
                               .body = bodies[branch][seq - 1],
                               .body_size = BODY_SIZE};
-    struct writer page = {0};
+    struct writer page = {};
     struct page_item item;
     bool is_item;
 
@@ -362,15 +362,13 @@ static int read_archive(void *context, void *buffer, size_t size)
     return (int)size;
 }
 
-static uint64_t fixed_ms(struct gossip_time *time)
+static uint64_t fixed_ms(struct gossip_time *)
 {
-    (void)time;
     return 1000000;
 }
 
-static int fixed_random(struct gossip_time *time, uint8_t *buffer, size_t size)
+static int fixed_random(struct gossip_time *, uint8_t *buffer, size_t size)
 {
-    (void)time;
     memset(buffer, 1, size);
     return GOSSIP_OK;
 }
@@ -393,7 +391,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static struct work work;
-    struct gossip_imported imported = {0};
+    struct gossip_imported imported = {};
     struct gossip_archive archive;
     struct gossip_store *store;
     struct gossip *gossip;
@@ -424,7 +422,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         assert(result == GOSSIP_OK);
     gossip_destroy(gossip);
     gossip = open_gossip(store);
-    result = gossip_verify(gossip, NULL, NULL, NULL);
+    result = gossip_verify(gossip, nullptr, nullptr, nullptr);
     assert(result == GOSSIP_OK);
     gossip_destroy(gossip);
     store->ops->close(store);

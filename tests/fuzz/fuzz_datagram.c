@@ -10,7 +10,6 @@
 #include "tests/fuzz/fuzz_datagram.h"
 
 #include <assert.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -27,17 +26,15 @@
 #include "gossip/values/key_index.h"
 #include "tests/fuzz/partner.h"
 
-enum {
-    MEMBERS = 2,
-    EPOCHS = 3, /* Of each member. */
-    BODIES_MAX = 80,
-    ELSEWHERE = 7, /* A port from which nobody is ever proven. */
-    PARTNER = 3,   /* Its port. */
-    OWN = 9,
-    OPERATIONS_MAX = 200,
-    ROUNDS_MAX = 600, /* With the partner, in a whole program. */
-    ALTERATIONS_MAX = 4,
-};
+constexpr int MEMBERS = 2;
+constexpr int EPOCHS = 3; /* Of each member. */
+constexpr int BODIES_MAX = 80;
+constexpr int ELSEWHERE = 7; /* A port from which nobody is ever proven. */
+constexpr int PARTNER = 3;   /* Its port. */
+constexpr int OWN = 9;
+constexpr int OPERATIONS_MAX = 200;
+constexpr int ROUNDS_MAX = 600; /* With the partner, in a whole program. */
+constexpr int ALTERATIONS_MAX = 4;
 
 struct reached fuzz_datagram_reached;
 
@@ -66,7 +63,7 @@ static void stand_in_sign(uint8_t *ret_signature, const void *data, size_t size,
 static bool stand_in_verify(const uint8_t *signature, const void *data, size_t size,
                             const uint8_t *key)
 {
-    uint8_t expected[GOSSIP_SIGNATURE_SIZE] = {0};
+    uint8_t expected[GOSSIP_SIGNATURE_SIZE] = {};
 
     gossip_crypto_sodium()->keyed_hash(expected, key, GOSSIP_KEY_SIZE,
                                        &(struct gossip_piece){data, size}, 1);
@@ -118,15 +115,13 @@ static bool stand_in_box_open(uint8_t *ret_plain, const uint8_t *cipher, size_t 
 
 static struct gossip_crypto stand_in;
 
-static uint64_t fixed_ms(struct gossip_time *time)
+static uint64_t fixed_ms(struct gossip_time *)
 {
-    (void)time;
     return 1000000;
 }
 
-static int fixed_random(struct gossip_time *time, uint8_t *buffer, size_t size)
+static int fixed_random(struct gossip_time *, uint8_t *buffer, size_t size)
 {
-    (void)time;
     memset(buffer, 1, size);
     return GOSSIP_OK;
 }
@@ -199,7 +194,7 @@ static void prepare(void)
     uint8_t seed[GOSSIP_SEED_SIZE] = {1};
     int error;
 
-    if (cluster != NULL)
+    if (cluster != nullptr)
         return;
     stand_in = *gossip_crypto_sodium();
     stand_in.key_pair = stand_in_key_pair;
@@ -258,7 +253,7 @@ static struct member *member_at(struct world *world, const struct gossip_address
         if (address_equal(&world->members[i].address, address))
             return &world->members[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 /* What a member learns from a datagram: its token, and what exchange the node has opened. */
@@ -288,7 +283,7 @@ static void look_at(struct member *member, const struct gossip_datagram *datagra
 
 static void give_to_partner(struct world *world, const struct gossip_datagram *datagram)
 {
-    enum { QUERY_OFFSET = 1 + 8 + 2 + 8 };
+    constexpr int QUERY_OFFSET = 1 + 8 + 2 + 8;
     uint8_t plain[GOSSIP_PLAIN_MAX];
     struct query query;
     size_t size =
@@ -332,9 +327,9 @@ static void take(struct world *world)
         struct member *member = member_at(world, &datagram->address);
 
         assert(datagram->size <= GOSSIP_DATAGRAM_MAX && datagram->address.port != 0);
-        if (member != NULL)
+        if (member != nullptr)
             look_at(member, datagram);
-        else if (datagram->address.port == PARTNER && world->partner != NULL)
+        else if (datagram->address.port == PARTNER && world->partner != nullptr)
             give_to_partner(world, datagram);
         else
             assert(datagram->data[4] != DATAGRAM_BOX);
@@ -401,7 +396,7 @@ static bool deliver(struct world *world, const struct gossip_address *from, cons
     uint8_t *copy = malloc(size > 0 ? size : 1);
     struct gossip_input input = {.kind = GOSSIP_INPUT_DATAGRAM, .datagram = {*from, copy, size}};
 
-    assert(copy != NULL);
+    assert(copy != nullptr);
     if (size > 0)
         memcpy(copy, data, size);
     if (from->port == ELSEWHERE)
@@ -420,7 +415,7 @@ static bool send_box(struct world *world, struct member *member, const uint8_t *
                                 .sender = member->identity->node,
                                 .boot_id = member->boot_id,
                                 .counter = ++member->counter};
-    const uint8_t nonce[GOSSIP_BOX_NONCE_SIZE] = {0};
+    const uint8_t nonce[GOSSIP_BOX_NONCE_SIZE] = {};
     uint8_t signed_plain[GOSSIP_PLAIN_MAX];
     uint8_t data[GOSSIP_DATAGRAM_MAX];
 
@@ -476,7 +471,7 @@ static void join(struct world *world, struct member *member, bool as_new)
     }
     member->nonce[0]++;
     hello.boot_id = member->boot_id;
-    greeting_write(&stand_in, member->identity, DATAGRAM_HELLO, &hello, NULL, data);
+    greeting_write(&stand_in, member->identity, DATAGRAM_HELLO, &hello, nullptr, data);
     deliver(world, &member->address, data, sizeof(data));
     send_digest(world, member, &digest);
 }
@@ -563,13 +558,12 @@ static void run_message(struct world *world)
 }
 
 /* How events are told: the epoch, and these. */
-enum {
-    FRAMED = 0x08, /* Contexts name authors there are: see read_framed(). Else size (1), body. */
-    WRONG_SEAL = 0x10,   /* The seal does not fit. */
-    ONLY_END = 0x20,     /* The first byte of the stream is missing. */
-    UNINTRODUCED = 0x40, /* As it is told to who knows the author. */
-    AGAIN = 0x80,        /* The same seqs will come again, with other bodies. */
-};
+/* Contexts name authors there are: see read_framed(). Else size (1), body. */
+constexpr int FRAMED = 0x08;
+constexpr int WRONG_SEAL = 0x10;   /* The seal does not fit. */
+constexpr int ONLY_END = 0x20;     /* The first byte of the stream is missing. */
+constexpr int UNINTRODUCED = 0x40; /* As it is told to who knows the author. */
+constexpr int AGAIN = 0x80;        /* The same seqs will come again, with other bodies. */
 
 /* A body whose frame has entries that the program chooses: how many (1), then each an author (1)
  * and seq (1); with the highest bit set, the author is the gap to a mention number. */
@@ -668,7 +662,7 @@ static void run_events(struct world *world)
         seal[0] ^= 1;
     if ((how & ONLY_END) != 0 && writer.size > 1) {
         part.run.offset = 1;
-        part.run.previous = NULL;
+        part.run.previous = nullptr;
         part.run.data.data++;
         part.run.data.size--;
     }
@@ -778,7 +772,7 @@ static struct partner *partner_of(struct world *world)
 {
     struct member *member = &world->as_partner;
 
-    if (world->partner == NULL) {
+    if (world->partner == nullptr) {
         bool fits = pair_key(&stand_in, identities[MEMBERS], own->key, member->key);
 
         assert(fits);
@@ -925,7 +919,7 @@ static void run_record(struct world *world)
     struct signer signer =
         who > MEMBERS ? cluster_signer(cluster) : identity_signer(identities[who]);
     const struct gossip_identity *subject = identities[choice / 2 % (MEMBERS + 1)];
-    size_t tail = domains[type] == NULL ? 0 : GOSSIP_SIGNATURE_SIZE;
+    size_t tail = domains[type] == nullptr ? 0 : GOSSIP_SIGNATURE_SIZE;
     uint8_t plain[GOSSIP_PLAIN_MAX] = {MESSAGE_PART};
     uint8_t bytes[GOSSIP_PLAIN_MAX];
     uint8_t id[GOSSIP_HASH_SIZE];
@@ -962,7 +956,7 @@ static void run_beacon(struct world *world)
     beacon_write(&stand_in, keyring_find(keyring, &own->renewal)->secret, &beacon, data);
     datagram.size = apply(read_change(world), data, sizeof(data), 0);
     copy = malloc(datagram.size); /* So that a read past its end is found. */
-    assert(copy != NULL);
+    assert(copy != nullptr);
     datagram.data = memcpy(copy, data, datagram.size);
     result = beacons_receive(world->node, &datagram, world->now_ms);
     assert(result == 0 || (result == 1 && sender != own && datagram.size == BEACON_SIZE));
@@ -1051,7 +1045,7 @@ static void check_store(struct world *world)
 
     assert(error == GOSSIP_OK);
     assert(gossip_vclock_compare(&world->clock, gossip_clock(gossip)) == GOSSIP_EQUAL);
-    error = gossip_verify(gossip, NULL, NULL, NULL);
+    error = gossip_verify(gossip, nullptr, nullptr, nullptr);
     assert(error == GOSSIP_OK);
     gossip_destroy(gossip);
 }

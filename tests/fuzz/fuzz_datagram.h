@@ -30,7 +30,7 @@ enum operation {
 
 /* A change is: offset (2), bits to flip there (1), and bytes to cut off the end (1). */
 
-enum { RECORD_TYPES = GOSSIP_SIGNED_RENEWAL + 1 };
+constexpr int RECORD_TYPES = GOSSIP_SIGNED_RENEWAL + 1;
 
 /* What the node has read without finding it forged or malformed, over all programs so far. */
 struct reached {

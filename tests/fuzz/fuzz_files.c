@@ -5,7 +5,6 @@
  * bytes: there is one way to say it.
  */
 #include <assert.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -18,7 +17,8 @@
 
 enum what { SIDE, MARKER, STATE, STATE_AS_IT_IS, CLOCK, WHATS };
 
-enum { CHECK_SIZE = 8, HEX_HASH = 2 * GOSSIP_HASH_SIZE };
+constexpr int CHECK_SIZE = 8;
+constexpr int HEX_HASH = 2 * GOSSIP_HASH_SIZE;
 
 /* A file system of one file, which is read, and written to be compared. */
 struct one_file {
@@ -28,37 +28,30 @@ struct one_file {
     bool is_written;
 };
 
-static int read_one(struct file_system *files, const char *path, uint8_t *buffer, size_t capacity,
-                    size_t *ret_size, struct explanation *explanation)
+static int read_one(struct file_system *files, const char *, uint8_t *buffer, size_t capacity,
+                    size_t *ret_size, struct explanation *)
 {
     const struct one_file *file = (struct one_file *)files;
     size_t size = file->size < capacity ? file->size : capacity;
 
-    (void)path;
-    (void)explanation;
     memcpy(buffer, file->bytes, size);
     *ret_size = size;
     return GOSSIP_OK;
 }
 
-static int write_one(struct file_system *files, const char *path, const uint8_t *bytes, size_t size,
-                     struct explanation *explanation)
+static int write_one(struct file_system *files, const char *, const uint8_t *bytes, size_t size,
+                     struct explanation *)
 {
     struct one_file *file = (struct one_file *)files;
 
-    (void)path;
-    (void)explanation;
     assert(size == file->size && memcmp(bytes, file->bytes, size) == 0);
     file->is_written = true;
     return GOSSIP_OK;
 }
 
-static int identify_one(struct file_system *files, const char *path,
-                        struct file_identity *ret_identity, struct explanation *explanation)
+static int identify_one(struct file_system *, const char *, struct file_identity *ret_identity,
+                        struct explanation *)
 {
-    (void)files;
-    (void)path;
-    (void)explanation;
     *ret_identity = (struct file_identity){.inode = 1};
     return GOSSIP_OK;
 }
@@ -71,7 +64,7 @@ static void look_at_side(const uint8_t *bytes, size_t size)
     struct one_file file = {.base = {.ops = &ops}, .bytes = bytes, .size = size};
     const struct side_paths paths = {.database = "database", .side = "side"};
     struct explanation explanation;
-    uint8_t note[SIDE_NOTE_SIZE] = {0};
+    uint8_t note[SIDE_NOTE_SIZE] = {};
     struct gossip_side side;
     int error;
 
@@ -129,7 +122,7 @@ static uint8_t *with_check(const uint8_t *data, size_t size, bool is_state, size
     uint8_t *bytes = malloc(size + sizeof("check \n") + HEX_HASH);
     struct file_content content;
 
-    assert(bytes != NULL);
+    assert(bytes != nullptr);
     memcpy(bytes, data, size);
     file_content_of((const char *)data, size, &content);
     if (!is_state) {

@@ -11,13 +11,14 @@
 
 enum what { TYPED, BODY, REQUEST, ANSWER, WHATS };
 
-enum { BODY_MAX = 700, CHECK_SIZE = 4 };
+constexpr int BODY_MAX = 700;
+constexpr int CHECK_SIZE = 4;
 
 static void look_at_line(const char *text, size_t size)
 {
     struct invite_line line;
     struct invite_line again;
-    struct text written = {0};
+    struct text written = {};
 
     if (invite_line_read(text, size, &line))
         return;
@@ -44,10 +45,10 @@ static void look_at_body(const uint8_t *data, size_t size)
 static void look_at_datagram(enum invite_kind kind, const uint8_t *data, size_t size)
 {
     const struct gossip_crypto *crypto = gossip_crypto_sodium();
-    uint8_t plain[PLAIN_SIZE] = {0};
+    uint8_t plain[PLAIN_SIZE] = {};
     uint8_t sealed[INVITE_DATAGRAM_SIZE];
     struct gossip_identity *identity;
-    struct invite_line line = {0};
+    struct invite_line line = {};
     struct invite_request request;
     enum invite_outcome outcome;
     struct grant grant;

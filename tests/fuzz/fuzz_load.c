@@ -11,9 +11,8 @@
 #include "cmd/verbs/load/file.h"
 #include "gossip/format/frame.h"
 
-static bool go_on(void *context)
+static bool go_on(void *)
 {
-    (void)context;
     return true;
 }
 

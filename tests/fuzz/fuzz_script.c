@@ -48,7 +48,7 @@ static bool has_long_line(const struct text *text)
 static void write_again(const struct script *script)
 {
     char error[SCRIPT_ERROR_MAX];
-    struct text text = {0};
+    struct text text = {};
     struct script again;
 
     script_print(script, &text);
@@ -71,9 +71,9 @@ static void write_again(const struct script *script)
 static void expand(const uint8_t *data, size_t size)
 {
     char error[SCRIPT_ERROR_MAX];
-    struct parameters none = {0};
-    struct text source = {0};
-    struct text text = {0};
+    struct parameters none = {};
+    struct text source = {};
+    struct text text = {};
 
     if (size > 0)
         text_add_bytes(&source, data, size);

@@ -10,7 +10,7 @@
 #include "gossip/gossip.h"
 #include "store/sqlite/sqlite_tree.h"
 
-enum { ROOTS = 8 };
+constexpr int ROOTS = 8;
 
 struct image {
     sqlite3_file base;
@@ -39,11 +39,10 @@ static const sqlite3_io_methods methods = {
 
 static volatile unsigned sum;
 
-static bool is_row(void *context, const struct tree_row *row)
+static bool is_row(void *, const struct tree_row *row)
 {
-    (void)context;
     for (size_t i = 0; i < TREE_COLUMNS_MAX; i++) {
-        for (size_t j = 0; row->columns[i].bytes != NULL && j < row->columns[i].size; j++)
+        for (size_t j = 0; row->columns[i].bytes != nullptr && j < row->columns[i].size; j++)
             sum += row->columns[i].bytes[j];
     }
     return row->columns[0].type != TREE_OTHER;
@@ -53,7 +52,7 @@ static int pass_over(void *context, const struct tree_row *row)
 {
     size_t *rows = context;
 
-    *rows += row != NULL;
+    *rows += row != nullptr;
     return 0;
 }
 

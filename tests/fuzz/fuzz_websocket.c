@@ -43,7 +43,7 @@ static void look_at_url(const char *text)
 
     if (url_read(text, &url))
         return;
-    upgrade_request(&url, (const uint8_t[UPGRADE_NONCE_SIZE]){0}, request, accept);
+    upgrade_request(&url, (const uint8_t[UPGRADE_NONCE_SIZE]){}, request, accept);
     if (!upgrade_answer(request, answer) || !upgrade_is_granted(answer, accept, request))
         abort();
 }

@@ -10,7 +10,9 @@
 #include "gossip/renewal.h"
 #include "gossip/values.h"
 
-enum { QUEUED_MAX = 64, FIRST_VALUES = 6, RUNS_MAX = 8 };
+constexpr int QUEUED_MAX = 64;
+constexpr int FIRST_VALUES = 6;
+constexpr int RUNS_MAX = 8;
 
 struct queue {
     uint8_t data[QUEUED_MAX][GOSSIP_DATAGRAM_MAX];
@@ -64,27 +66,23 @@ static void send_all(struct gossip_transport *transport, const struct gossip_dat
     }
 }
 
-static int poll_fd(struct gossip_transport *transport)
+static int poll_fd(struct gossip_transport *)
 {
-    (void)transport;
     return -1;
 }
 
-static void address_of(struct gossip_transport *transport, struct gossip_address *ret_address)
+static void address_of(struct gossip_transport *, struct gossip_address *ret_address)
 {
-    (void)transport;
     *ret_address = (struct gossip_address){.port = 1};
 }
 
-static void stats_of(struct gossip_transport *transport, struct gossip_transport_stats *ret_stats)
+static void stats_of(struct gossip_transport *, struct gossip_transport_stats *ret_stats)
 {
-    (void)transport;
-    *ret_stats = (struct gossip_transport_stats){0};
+    *ret_stats = (struct gossip_transport_stats){};
 }
 
-static void close_nothing(struct gossip_transport *transport)
+static void close_nothing(struct gossip_transport *)
 {
-    (void)transport;
 }
 
 static uint64_t now_of(struct gossip_time *time)
@@ -92,9 +90,8 @@ static uint64_t now_of(struct gossip_time *time)
     return *((struct partner *)((char *)time - offsetof(struct partner, time)))->options.now_ms;
 }
 
-static int fixed_random(struct gossip_time *time, uint8_t *buffer, size_t size)
+static int fixed_random(struct gossip_time *, uint8_t *buffer, size_t size)
 {
-    (void)time;
     memset(buffer, 3, size);
     return GOSSIP_OK;
 }
@@ -125,7 +122,7 @@ static void put(struct partner *partner, size_t size)
     snprintf(key, sizeof(key), "key/%u", partner->puts++ % 5);
     publication.key = key;
     publication.deletes = partner->puts % 6 == 0;
-    publication.data = publication.deletes ? NULL : data;
+    publication.data = publication.deletes ? nullptr : data;
     publication.data_size = publication.deletes ? 0 : size;
     gossip_publish_with(partner->gossip, &publication, &ticket);
 }
@@ -134,7 +131,7 @@ static void renew(struct partner *partner)
 {
     static const uint8_t seed[GOSSIP_SEED_SIZE] = {77};
 
-    if (partner->renewed == NULL) {
+    if (partner->renewed == nullptr) {
         int error = cluster_renew(partner->options.crypto, partner->options.cluster, seed, seed,
                                   &partner->renewed);
 
@@ -158,9 +155,9 @@ void partner_do(struct partner *partner, enum partner_deed deed)
                                                 .prunes_unread = true},
                      &pruned);
     else if (deed == PARTNER_EVICTS)
-        gossip_evict(partner->gossip, partner->options.victim, NULL);
+        gossip_evict(partner->gossip, partner->options.victim, nullptr);
     else if (deed == PARTNER_REMOVES)
-        gossip_remove(partner->gossip, partner->options.victim, 1, NULL);
+        gossip_remove(partner->gossip, partner->options.victim, 1, nullptr);
     else if (deed == PARTNER_RENEWS)
         renew(partner);
     else
@@ -176,7 +173,7 @@ struct partner *partner_create(const struct partner_options *options)
     struct partner *partner = calloc(1, sizeof(*partner));
     int error;
 
-    assert(partner != NULL);
+    assert(partner != nullptr);
     partner->transport.ops = &transport;
     partner->time.ops = &time;
     partner->options = *options;
@@ -203,7 +200,7 @@ struct partner *partner_create(const struct partner_options *options)
 
 void partner_destroy(struct partner *partner)
 {
-    if (partner == NULL)
+    if (partner == nullptr)
         return;
     gossip_destroy(partner->gossip);
     partner->store->ops->close(partner->store);

@@ -18,13 +18,13 @@ static void run_corpus(void)
 {
     glob_t found;
 
-    assert_int_equal(glob(CORPUS "/*", 0, NULL, &found), 0);
+    assert_int_equal(glob(CORPUS "/*", 0, nullptr, &found), 0);
     for (size_t i = 0; i < found.gl_pathc; i++) {
         FILE *file = fopen(found.gl_pathv[i], "rb");
         uint8_t program[8192];
         size_t size;
 
-        assert(file != NULL);
+        assert(file != nullptr);
         size = fread(program, 1, sizeof(program), file);
         assert_int_equal(fclose(file), 0);
         LLVMFuzzerTestOneInput(program, size);
@@ -44,11 +44,10 @@ static unsigned count_missing(const char *what, const bool *is_reached, unsigned
     return missing;
 }
 
-static void test_every_kind_has_a_seed(void **state)
+static void test_every_kind_has_a_seed(void **)
 {
     const struct reached *reached = &fuzz_datagram_reached;
 
-    (void)state;
     fuzz_datagram_reached.records[GOSSIP_SIGNED_LEAVE] = true; /* The number is only reserved. */
     /* A node asks for it only if the shared links fill its memory. Its items are those of the
      * fuzzer `archive`. */
@@ -67,5 +66,5 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_every_kind_has_a_seed)};
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -22,8 +22,8 @@ static double number_at(const struct text *svg, const char *mark, const char *ke
     line = strstr(line, key);
     assert_non_null(line);
     if (*key != ' ') /* A command of a path: skip x. */
-        return strtod(strchr(line, ' '), NULL);
-    return strtod(line + strlen(key), NULL);
+        return strtod(strchr(line, ' '), nullptr);
+    return strtod(line + strlen(key), nullptr);
 }
 
 static void assert_near(double a, double b)
@@ -38,14 +38,13 @@ static void assert_at_tick(const struct text *svg, const char *mark, const char 
     assert_near(number_at(svg, mark, command), number_at(svg, tick, " y=\"") - 4);
 }
 
-static void test_median_and_quartiles(void **state)
+static void test_median_and_quartiles(void **)
 {
     const struct chart_column column = {"<ring>", NAN};
     const struct chart_point points[] = {
         {0, 0, 70, true}, {0, 0, 10}, {0, 0, NAN}, {0, 0, 30}, {0, 0, 10}};
-    struct text svg = {0};
+    struct text svg = {};
 
-    (void)state;
     chart_write(&(struct chart){.y_name = "time",
                                 .y_unit = "ms",
                                 .columns = &column,
@@ -63,7 +62,7 @@ static void test_median_and_quartiles(void **state)
     text_clear(&svg);
 }
 
-static void test_scales(void **state)
+static void test_scales(void **)
 {
     static const struct {
         double a, b, c;
@@ -71,32 +70,30 @@ static void test_scales(void **state)
     } cases[] = {
         {0, 5, 20, 0.25}, {20, 5, 0, 0.75}, {1, 10, 10000, 0.25}, {1, 1, 9, 0.5}, {1, NAN, 9, 0.5}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         const struct chart_column columns[] = {
             {"a", cases[i].a}, {"b", cases[i].b}, {"c", cases[i].c}};
-        struct text svg = {0};
+        struct text svg = {};
         double a;
 
         chart_write(&(struct chart){.columns = columns, .column_count = 3}, &svg);
         a = number_at(&svg, ">a<", " x=\"");
         assert_near(number_at(&svg, ">b<", " x=\""),
                     a + cases[i].share * (number_at(&svg, ">c<", " x=\"") - a));
-        assert_int_equal(strstr(svg.data, "logarithmic") != NULL, cases[i].c == 10000);
+        assert_int_equal(strstr(svg.data, "logarithmic") != nullptr, cases[i].c == 10000);
         assert_null(strstr(svg.data, "nan"));
         text_clear(&svg);
     }
 }
 
 /* 0 of 4 is at most 49 %, and 1 of 4 between 4.6 and 69.9 %. */
-static void test_share_of_failures(void **state)
+static void test_share_of_failures(void **)
 {
     const struct chart_column column = {"all", NAN};
 
-    (void)state;
     for (int failed = 0; failed <= 1; failed++) {
         const struct chart_point points[4] = {{.failed = failed}};
-        struct text svg = {0};
+        struct text svg = {};
         double zero, percent;
 
         chart_write(&(struct chart){.shows_failures = true,
@@ -122,14 +119,13 @@ static double compute(const struct chart *chart, size_t curve, double number)
     return result;
 }
 
-static void test_wild_curves(void **state)
+static void test_wild_curves(void **)
 {
     static const char *const curves[] = {"1/(n-2)", "ln(-n)", "10^307*n", "-10^307*n", "10^-320"};
     const struct chart_column columns[] = {{"a", 1}, {"b", 2}, {"c", 9}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(curves) / sizeof(curves[0]); i++) {
-        struct text svg = {0};
+        struct text svg = {};
 
         chart_write(&(struct chart){.columns = columns,
                                     .column_count = 3,
@@ -143,7 +139,7 @@ static void test_wild_curves(void **state)
     }
 }
 
-static void test_formulas(void **state)
+static void test_formulas(void **)
 {
     static const struct {
         const char *text;
@@ -166,7 +162,6 @@ static void test_formulas(void **state)
                  {"n)", 0, ")"},
                  {"", 0, ""}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         double value;
         const char *wrong = formula_compute(cases[i].text, "n", 8, &value);
@@ -187,5 +182,5 @@ int main(void)
         cmocka_unit_test(test_formulas),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -19,14 +19,13 @@
 
 /* ---- What is sound. ---- */
 
-static void test_sound(void **state)
+static void test_sound(void **)
 {
     static const uint64_t nothing[HAND_AUTHORS];
     struct town *town = town_create();
     struct checker_stats stats;
     const unsigned all[] = {0, 1, 2};
 
-    (void)state;
     town_send_hello(town, 0, 1, 9);
     town_show_author(town, 0, 0, 1);
     town_show_author(town, 0, 0, 2);
@@ -78,9 +77,8 @@ static void test_sound(void **state)
 
 /* A save whose outcome is unknown has come to pass or has not, and both are well. What has not may
  * be written again, another way. */
-static void test_unknown_outcomes(void **state)
+static void test_unknown_outcomes(void **)
 {
-    (void)state;
     for (int came_to_pass = 0; came_to_pass < 2; came_to_pass++) {
         struct town *town = town_create();
         struct checker_stats stats;
@@ -104,11 +102,10 @@ static void test_unknown_outcomes(void **state)
 }
 
 /* A save that was refused has not happened, and is tried again. */
-static void test_refused_saves(void **state)
+static void test_refused_saves(void **)
 {
     static const int errors[] = {GOSSIP_ERR_FULL, GOSSIP_ERR_NOMEM};
 
-    (void)state;
     for (size_t i = 0; i < 2; i++) {
         struct town *town = town_create();
 
@@ -125,11 +122,10 @@ static void test_refused_saves(void **state)
     }
 }
 
-static void test_data_is_judged_after_lesser_violations(void **state)
+static void test_data_is_judged_after_lesser_violations(void **)
 {
     static const enum invariant lesser[] = {INVARIANT_HEALTH, INVARIANT_READY, INVARIANT_TRAFFIC};
 
-    (void)state;
     for (size_t i = 0; i < 3; i++) {
         struct town *town = town_create();
 
@@ -193,7 +189,7 @@ static void hear_of_another(struct town *town)
         &(struct gossip_notice){.kind = GOSSIP_NOTICE_DISAGREES, .name = "n2", .dot = {.seq = 17}});
 }
 
-static void test_no_reuse(void **state)
+static void test_no_reuse(void **)
 {
     static const struct crime crimes[] = {
         {save_again_differently, INVARIANT_NO_REUSE, {"n1 saves n1:1 again, and not the same"}},
@@ -204,7 +200,6 @@ static void test_no_reuse(void **state)
         {hear_of_another, INVARIANT_NO_REUSE, {"another event under seq 17 of n2"}},
     };
 
-    (void)state;
     REQUIRE_FOUND(crimes);
 }
 
@@ -351,7 +346,7 @@ static void save_nobodys_author(struct town *town)
     checker_saved(town->checker, 1, &record, 1, GOSSIP_OK, true);
 }
 
-static void test_durable(void **state)
+static void test_durable(void **)
 {
     static const struct crime crimes[] = {
         {show_before_durable,
@@ -377,7 +372,6 @@ static void test_durable(void **state)
         {save_nobodys_author, INVARIANT_DURABLE, {"n2 saves an author that nobody's key is of"}},
     };
 
-    (void)state;
     REQUIRE_FOUND(crimes);
 }
 
@@ -447,7 +441,7 @@ static void start_with_earlier_boot(struct town *town)
     town_start_from(town, 0, store, CHECKER_AS_IT_WAS);
 }
 
-static void test_monotonic(void **state)
+static void test_monotonic(void **)
 {
     static const struct crime crimes[] = {
         {stamp_backwards,
@@ -466,7 +460,6 @@ static void test_monotonic(void **state)
         {start_with_earlier_boot, INVARIANT_MONOTONIC, {"n1 starts from boot 0"}},
     };
 
-    (void)state;
     REQUIRE_FOUND(crimes);
 }
 
@@ -503,7 +496,7 @@ static void pop_with_another_clock(struct town *town)
     town_pop(town, 1, 2, 1, 1, nothing, "three");
 }
 
-static void test_causal(void **state)
+static void test_causal(void **)
 {
     static const struct crime crimes[] = {
         {claim_too_much, INVARIANT_CAUSAL, {"n2:1, written", "n1:3, written"}},
@@ -512,7 +505,6 @@ static void test_causal(void **state)
         {pop_with_another_clock, INVARIANT_CAUSAL, {"with the context {}", "n2:1, written"}},
     };
 
-    (void)state;
     REQUIRE_FOUND(crimes);
 }
 
@@ -539,7 +531,7 @@ static void pop_in_another_order(struct town *town)
     town_pop(town, 1, 2, 1, 1, (const uint64_t[HAND_AUTHORS]){1}, "three");
 }
 
-static void test_closed(void **state)
+static void test_closed(void **)
 {
     static const struct crime crimes[] = {
         {deliver_with_gap, INVARIANT_CLOSED, {"n3 delivers n1:2 after seq 0"}},
@@ -548,7 +540,6 @@ static void test_closed(void **state)
         {pop_in_another_order, INVARIANT_CLOSED, {"n2 shows delivery number 2", "n1:1, written"}},
     };
 
-    (void)state;
     REQUIRE_FOUND(crimes);
 }
 
@@ -632,7 +623,7 @@ static void pop_other_payload(struct town *town)
     town_pop(town, 0, 1, 0, 1, nothing, "uno");
 }
 
-static void test_bytes(void **state)
+static void test_bytes(void **)
 {
     static const struct crime crimes[] = {
         {save_unwritten, INVARIANT_BYTES, {"n2 saves n1:3, which its author has not written"}},
@@ -648,7 +639,6 @@ static void test_bytes(void **state)
         {pop_other_payload, INVARIANT_BYTES, {"n1 shows another payload", "n1:1, written"}},
     };
 
-    (void)state;
     REQUIRE_FOUND(crimes);
 }
 
@@ -679,7 +669,7 @@ static void save_of_unknown_number(struct town *town)
     checker_saved(town->checker, 0, records, TOWN_DELIVERY_RECORDS, GOSSIP_OK, true);
 }
 
-static void test_bounds(void **state)
+static void test_bounds(void **)
 {
     static const struct crime crimes[] = {
         {send_too_much, INVARIANT_BOUNDS, {"from n1 to n2 is longer than"}},
@@ -687,7 +677,6 @@ static void test_bounds(void **state)
         {save_of_unknown_number, INVARIANT_BOUNDS, {"n1 saves an event of author number 7"}},
     };
 
-    (void)state;
     REQUIRE_FOUND(crimes);
 }
 
@@ -700,24 +689,22 @@ static void refuse(struct town *town)
         &(struct gossip_notice){.kind = GOSSIP_NOTICE_REFUSED, .name = "n2", .dot = {.seq = 3}});
 }
 
-static void test_order(void **state)
+static void test_order(void **)
 {
     static const struct crime crimes[] = {
         {refuse, INVARIANT_ORDER, {"n1 refuses seq 3 of n2"}},
     };
 
-    (void)state;
     REQUIRE_FOUND(crimes);
 }
 
 /* I6: who lacks what. */
-static void test_disagreement(void **state)
+static void test_disagreement(void **)
 {
     struct town *town = town_create();
     const unsigned all[] = {0, 1, 2};
     char text[1024];
 
-    (void)state;
     checker_disagreement(town->checker, all, 3, text, sizeof(text));
     assert_string_equal(text, "\n  n1 holds 0 of the events up to n2:1"
                               "\n  n2 holds 1 of the events up to n1:2"
@@ -763,7 +750,7 @@ static void check_running(uint64_t told, uint64_t answered,
     struct world_options options = {.seed = 1, .nodes = 1, .unchecked = true};
     struct world *world = world_create(&options);
     struct checker *checker = checker_create(standin_crypto(), 1, 1);
-    struct hand_author authors[HAND_AUTHORS] = {{{0}}};
+    struct hand_author authors[HAND_AUTHORS] = {{{}}};
     struct gossip_store *store = town_open_empty();
     const struct violation *violation = checker_violation(checker);
     struct gossip_author author;
@@ -805,7 +792,7 @@ static void check_running(uint64_t told, uint64_t answered,
     check(checker, world_gossip(world, 0));
     if (violation->invariant == INVARIANT_NONE && told == 2)
         checker_examine(checker, 0, world_gossip(world, 0), store);
-    if (violation->invariant != invariant || strstr(violation->witness, witness) == NULL)
+    if (violation->invariant != invariant || strstr(violation->witness, witness) == nullptr)
         fail_msg("%s: %s", invariant_name(violation->invariant), violation->witness);
     store->ops->close(store);
     checker_destroy(checker);
@@ -827,9 +814,8 @@ static void check_itself(struct checker *checker, struct gossip *gossip)
     checker_verify(checker, 0, gossip);
 }
 
-static void test_running_node(void **state)
+static void test_running_node(void **)
 {
-    (void)state;
     check_running(2, 2, check_step, INVARIANT_NONE, "");
     check_running(2, 2, check_log, INVARIANT_NONE, "");
     check_running(2, 2, check_itself, INVARIANT_NONE, "");
@@ -842,20 +828,18 @@ static void test_running_node(void **state)
 }
 
 /* A result that says OK and names no event. */
-static void test_result_of_no_event(void **state)
+static void test_result_of_no_event(void **)
 {
     struct town *town = town_create();
 
-    (void)state;
     town_return_result(town, 0, 0, "one");
     assert_int_equal(checker_violation(town->checker)->invariant, INVARIANT_DURABLE);
     assert_non_null(strstr(checker_violation(town->checker)->witness, "n1 returns n1:0"));
     town_destroy(town);
 }
 
-static void test_names(void **state)
+static void test_names(void **)
 {
-    (void)state;
     for (enum invariant i = INVARIANT_NO_REUSE; i < INVARIANTS; i++) {
         assert_int_equal(invariant_from_name(invariant_name(i)), i);
         assert_int_equal(invariant_from_name(invariant_letter(i)), i);
@@ -887,5 +871,5 @@ int main(void)
         cmocka_unit_test(test_names),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

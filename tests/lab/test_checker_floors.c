@@ -21,7 +21,7 @@
 
 /* Each crime begins here: n2 has put V, and n1 has replaced it by R. All three nodes have both, and
  * n1 knows that. */
-enum { ABSENT = 10 * STORY_MINUTE_MS };
+constexpr int ABSENT = 10 * STORY_MINUTE_MS;
 
 static const struct gossip_retention nothing = {.size = sizeof(nothing)};
 
@@ -32,7 +32,7 @@ static struct gossip_node *n1(struct world *world)
 
 static void prune(struct world *world)
 {
-    world_prune(world, 0, &nothing, &(struct gossip_pruned){0});
+    world_prune(world, 0, &nothing, &(struct gossip_pruned){});
 }
 
 static void write_alone(struct world *world)
@@ -119,7 +119,7 @@ static void prune_against(struct world *world, struct gossip_retention retention
 {
     checker_set_retention(world_checker(world), &retention);
     prune_unasked(world);
-    checker_set_retention(world_checker(world), NULL);
+    checker_set_retention(world_checker(world), nullptr);
 }
 
 static void ignore_age(struct world *world)
@@ -157,7 +157,7 @@ static void ignore_count_in_a_jam(struct world *world)
 /* Only a limit may drop a replaced put with a ttl. */
 static void prune_only_copy_in_a_jam(struct world *world)
 {
-    struct gossip_publication put = story_put_of("brief", NULL);
+    struct gossip_publication put = story_put_of("brief", nullptr);
 
     put.ttl_ms = STORY_HOUR_MS;
     world_isolate(world, 0);
@@ -167,7 +167,7 @@ static void prune_only_copy_in_a_jam(struct world *world)
     believe_all(world);
     world_gossip(world, 0)->room.is_jammed = true;
     world_prune(world, 0, &(struct gossip_retention){.size = sizeof(nothing), .keep_events = 1},
-                &(struct gossip_pruned){0});
+                &(struct gossip_pruned){});
 }
 
 /* Tells the checker that the floor of n1 covers all that writer has written. */
@@ -223,10 +223,10 @@ static void remove_above_floor(struct world *world)
 static void change_kept(struct world *world, bool removes)
 {
     const struct gossip_retention one = {.size = sizeof(one), .keep_events = !removes};
-    struct kept_event event = {0};
+    struct kept_event event = {};
     struct floor_commit commit;
 
-    assert_int_equal(world_prune(world, 0, &one, &(struct gossip_pruned){0}), GOSSIP_OK);
+    assert_int_equal(world_prune(world, 0, &one, &(struct gossip_pruned){}), GOSSIP_OK);
     assert_int_equal(kept_next(kept_of(n1(world)), STORY_KEY, &event), 1);
     assert_true(kept_get_links(kept_of(n1(world)), &event) >= 0);
     prune(world);
@@ -253,7 +253,7 @@ static void bring_value_back(struct world *world)
     change_kept(world, false);
 }
 
-static void test_crimes(void **state)
+static void test_crimes(void **)
 {
     static const struct {
         void (*commit)(struct world *world);
@@ -286,7 +286,6 @@ static void test_crimes(void **state)
         {bring_value_back, INVARIANT_VALUES, "a key with 1 values"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(crimes) / sizeof(crimes[0]); i++) {
         struct world *world =
             world_create(&(struct world_options){.seed = 1, .nodes = 3, .absent_ms = ABSENT});
@@ -300,7 +299,7 @@ static void test_crimes(void **state)
         crimes[i].commit(world);
         world_examine(world);
         if (violation->invariant != crimes[i].invariant ||
-            strstr(violation->witness, crimes[i].words) == NULL)
+            strstr(violation->witness, crimes[i].words) == nullptr)
             fail_msg("crime %zu: %s: %s", i, invariant_name(violation->invariant),
                      violation->witness);
         world_destroy(world);
@@ -350,7 +349,7 @@ static struct world *join_a_full_node(struct story *story)
 {
     struct world *world = keep_a_value(story);
 
-    story_puts(world, FULL, NULL);
+    story_puts(world, FULL, nullptr);
     world_fill_disk(world, FULL, 0);
     for (unsigned i = 0; n1(world)->floor.marks.kept > 0; i++) {
         assert_in_range(i, 0, 1000);
@@ -374,7 +373,7 @@ static void require_found(struct story *story)
     world_read_all(story->world);
     assert_int_equal(world_violation(story->world)->invariant, INVARIANT_VALUES);
     world_destroy(story->world);
-    story->world = NULL;
+    story->world = nullptr;
 }
 
 STORY(ready_joiner_may_not, .stores = ON_SQLITE)
@@ -389,7 +388,7 @@ STORY(ready_joiner_may_not, .stores = ON_SQLITE)
 STORY(full_node_may_lose_no_living_key, .stores = ON_SQLITE)
 {
     struct world *world = keep_a_value(story);
-    struct kept_event event = {0};
+    struct kept_event event = {};
     struct floor_commit commit;
 
     if (story->seed % 2 == 1)
@@ -401,7 +400,7 @@ STORY(full_node_may_lose_no_living_key, .stores = ON_SQLITE)
     world_gossip(world, FULL)->room.is_full = true;
     checker_set_retention(world_checker(world), &nothing);
     assert_int_equal(floor_commit_prune(n1(world), &commit), GOSSIP_OK);
-    checker_set_retention(world_checker(world), NULL);
+    checker_set_retention(world_checker(world), nullptr);
     world_gossip(world, FULL)->room.is_full = false;
     floor_commit_clear(&commit);
     kept_event_clear(&event);

@@ -33,7 +33,7 @@ static void open_second_epoch(struct town *town)
     town->clock = town->hlc;
     hand_write_kind(town->authors, TOWN_SECOND_EPOCH, town->hlc,
                     author->seq == 0 ? GOSSIP_EVENT_EPOCH_OPEN : GOSSIP_EVENT_APPLICATION,
-                    town->have[0], NULL, "", &town->events[TOWN_SECOND_EPOCH][author->seq]);
+                    town->have[0], nullptr, "", &town->events[TOWN_SECOND_EPOCH][author->seq]);
     town_deliver(town, 0, TOWN_SECOND_EPOCH, author->seq);
 }
 
@@ -74,14 +74,13 @@ static void cut(struct town *town, unsigned node, unsigned author, uint64_t seq)
 
 /* What has happened to n1 is nobody's fault: its dot has two contents, all nodes cut it there, and
  * what was written in vain is issued again under another epoch. */
-static void test_fork(void **state)
+static void test_fork(void **)
 {
     struct town *town = town_create();
     uint8_t hashes[2][GOSSIP_HASH_SIZE];
     struct checker_stats stats;
     const unsigned all[] = {0, 1, 2};
 
-    (void)state;
     fork_n1(town, hashes);
     town_require_sound(town);
     town_show_author(town, 2, 0, 2);
@@ -119,13 +118,12 @@ static void test_fork(void **state)
 }
 
 /* An event whose author had seen what is contested now is delivered where that never came. */
-static void test_excused_cause(void **state)
+static void test_excused_cause(void **)
 {
     struct town *town = town_create();
     uint8_t hashes[2][GOSSIP_HASH_SIZE];
     struct checker_stats stats;
 
-    (void)state;
     fork_n1(town, hashes);
     town_publish(town, 1, "I saw two"); /* The first one, as n2:2. */
     town_deliver(town, 2, 1, 1);
@@ -141,12 +139,11 @@ static void test_excused_cause(void **state)
 
 /* Nor is an event that its author wrote after what it had cut itself kept back by that where the
  * cut is not known yet. */
-static void test_cause_that_its_writer_had_cut(void **state)
+static void test_cause_that_its_writer_had_cut(void **)
 {
     struct town *town = town_create();
     struct checker_stats stats;
 
-    (void)state;
     town_deliver(town, 1, 0, 2);
     set_n1_back(town, CHECKER_SET_BACK_UNSEEN);
     town_publish(town, 0, "two, another way");
@@ -163,12 +160,11 @@ static void test_cause_that_its_writer_had_cut(void **state)
 
 /* A disk is set back, other events are written in place of those it has forgotten, and it is set
  * back again to a copy that has the first. */
-static void test_set_back_to_what_was_written_over(void **state)
+static void test_set_back_to_what_was_written_over(void **)
 {
     struct town *town = town_create();
     struct gossip_store *copy = town_make_store_of_n1(town, 2);
 
-    (void)state;
     set_n1_back(town, CHECKER_SET_BACK_UNSEEN);
     town_publish(town, 0, "two, another way");
     town_require_sound(town);
@@ -178,11 +174,10 @@ static void test_set_back_to_what_was_written_over(void **state)
 }
 
 /* An event may be delivered, and then be behind a cut, within what is saved at once. */
-static void test_delivered_and_cut_at_once(void **state)
+static void test_delivered_and_cut_at_once(void **)
 {
     struct town *town = town_create();
 
-    (void)state;
     town_deliver(town, 1, 0, 2);
     set_n1_back(town, CHECKER_SET_BACK_UNSEEN);
     town_publish(town, 0, "two, another way");
@@ -196,11 +191,10 @@ static void test_delivered_and_cut_at_once(void **state)
 /* What is written once more, to the same bytes, as where clock and payload are the same, is no
  * fork, and is returned to who has asked for it; what comes back from peers is returned to nobody.
  */
-static void test_written_once_more(void **state)
+static void test_written_once_more(void **)
 {
     struct town *town = town_create();
 
-    (void)state;
     set_n1_back(town, CHECKER_SET_BACK_UNSEEN);
     town_deliver(town, 0, 0, 2);
     town_return_result(town, 0, 2, "two");
@@ -222,11 +216,10 @@ static void test_written_once_more(void **state)
 }
 
 /* A copy knows what it is, and writes under an epoch of its own. */
-static void test_set_back_seen(void **state)
+static void test_set_back_seen(void **)
 {
     struct town *town = town_create();
 
-    (void)state;
     set_n1_back(town, CHECKER_SET_BACK_SEEN);
     open_second_epoch(town);
     town_require_sound(town);
@@ -246,11 +239,10 @@ static void tell(struct town *town, enum gossip_notice_kind kind, uint32_t autho
 
 /* It finds that it was set back when it has something to write: the epoch is saved before the
  * evidence is told. */
-static void test_evidence_told_late(void **state)
+static void test_evidence_told_late(void **)
 {
     struct town *town = town_create();
 
-    (void)state;
     set_n1_back(town, CHECKER_SET_BACK_SEEN);
     open_second_epoch(town);
     tell(town, GOSSIP_NOTICE_EVIDENCE, 0);
@@ -322,7 +314,7 @@ static void open_after_too_little(struct town *town)
     town->hlc += 10;
     town->clock = town->hlc;
     hand_write_kind(town->authors, TOWN_SECOND_EPOCH, town->hlc, GOSSIP_EVENT_EPOCH_OPEN, clock,
-                    NULL, "", &town->events[TOWN_SECOND_EPOCH][0]);
+                    nullptr, "", &town->events[TOWN_SECOND_EPOCH][0]);
     town_deliver(town, 0, TOWN_SECOND_EPOCH, 1);
 }
 
@@ -330,8 +322,8 @@ static void open_what_is_open(struct town *town)
 {
     town->hlc += 10;
     town->clock = town->hlc;
-    hand_write_kind(town->authors, 0, town->hlc, GOSSIP_EVENT_EPOCH_OPEN, town->have[0], NULL, "",
-                    &town->events[0][2]);
+    hand_write_kind(town->authors, 0, town->hlc, GOSSIP_EVENT_EPOCH_OPEN, town->have[0], nullptr,
+                    "", &town->events[0][2]);
     town_deliver(town, 0, 0, 3);
 }
 
@@ -435,14 +427,13 @@ static void strand_what_was_contested(struct town *town)
 }
 
 /* An event that was a copy itself is behind a cut. The next copy names the same original. */
-static void test_copy_of_a_copy(void **state)
+static void test_copy_of_a_copy(void **)
 {
     const uint8_t lost[GOSSIP_HASH_SIZE] = {9};
     struct town *town = town_create();
     uint8_t hashes[2][GOSSIP_HASH_SIZE];
     const unsigned all[] = {0, 1, 2};
 
-    (void)state;
     town->hlc += 10;
     town->clock = town->hlc;
     hand_write_kind(town->authors, 0, town->hlc, GOSSIP_EVENT_APPLICATION, town->have[0], lost,
@@ -482,7 +473,7 @@ static void issue_twice(struct town *town)
     checker_reissues(town->checker, all, 3);
 }
 
-static void test_forks_and_epochs(void **state)
+static void test_forks_and_epochs(void **)
 {
     static const struct crime crimes[] = {
         {go_on_after_evidence, INVARIANT_NO_REUSE, {"n1 writes n1:2", "goes on in the old"}},
@@ -509,16 +500,14 @@ static void test_forks_and_epochs(void **state)
         {deliver_another_branch, INVARIANT_BYTES, {"n2 saves other bytes, or after another event"}},
     };
 
-    (void)state;
     REQUIRE_FOUND(crimes);
 }
 
 /* What a copy has told nobody goes with it; what it has told somebody must come to all. */
-static void test_put_away(void **state)
+static void test_put_away(void **)
 {
     static const unsigned others[] = {1, 2};
 
-    (void)state;
     for (unsigned told = 0; told < 2; told++) {
         struct town *town = town_create();
 
@@ -541,17 +530,16 @@ static void test_put_away(void **state)
 }
 
 /* An eviction that was issued is a reason to cut, at the seq that it names. */
-static void test_eviction(void **state)
+static void test_eviction(void **)
 {
     struct town *town = town_create();
     struct eviction_last last = {.epoch = {1}, .seq = 1};
     struct eviction eviction;
     const unsigned all[] = {0, 1};
 
-    (void)state;
     memcpy(last.hash, town->events[0][0].record.hash, GOSSIP_HASH_SIZE);
     eviction_make(standin_crypto(),
-                  &(struct signer){town->cluster->key, NULL, town->cluster->secret},
+                  &(struct signer){town->cluster->key, nullptr, town->cluster->secret},
                   town->identities[0]->key, &last, 1, &eviction);
     checker_evicted(town->checker, eviction.bytes, eviction.size);
     cut(town, 0, 0, 2);
@@ -568,16 +556,15 @@ static void test_eviction(void **state)
 }
 
 /* An author that is cut before its first event stands in digests, without an event. */
-static void test_digest_of_no_event(void **state)
+static void test_digest_of_no_event(void **)
 {
     static const uint8_t nothing[GOSSIP_HASH_SIZE];
     struct town *town = town_create();
     struct eviction eviction;
 
-    (void)state;
     eviction_make(standin_crypto(),
-                  &(struct signer){town->cluster->key, NULL, town->cluster->secret},
-                  town->identities[1]->key, NULL, 0, &eviction);
+                  &(struct signer){town->cluster->key, nullptr, town->cluster->secret},
+                  town->identities[1]->key, nullptr, 0, &eviction);
     checker_evicted(town->checker, eviction.bytes, eviction.size);
     cut(town, 0, 1, 1);
     town_send_digest(town, 0, town->authors[1].id, 0, true, nothing);
@@ -607,5 +594,5 @@ int main(void)
         cmocka_unit_test(test_digest_of_no_event),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -17,7 +17,8 @@
 #include "gossip/clocks/hlc.h"
 #include "gossip/format/identity.h"
 
-enum { NODES = 2, WALL_MS = 1000000 };
+constexpr int NODES = 2;
+constexpr int WALL_MS = 1000000;
 
 /* A checker that is told of saves that nobody makes. */
 struct story {
@@ -32,7 +33,7 @@ static void begin(struct story *story)
     static const uint8_t gate[GOSSIP_CLUSTER_SECRET_SIZE] = {1};
     uint8_t seed[GOSSIP_SEED_SIZE] = {1};
 
-    *story = (struct story){0};
+    *story = (struct story){};
     assert_int_equal(cluster_make(standin_crypto(), seed, gate, &story->cluster), GOSSIP_OK);
     story->checker = checker_create(standin_crypto(), 1, NODES);
     for (unsigned i = 0; i < NODES; i++) {
@@ -116,11 +117,10 @@ static void tell(struct story *story, unsigned node, uint64_t seq, uint64_t stam
                                .clock = stamp});
 }
 
-static void test_sound(void **state)
+static void test_sound(void **)
 {
     struct story story;
 
-    (void)state;
     begin(&story);
     tell(&story, 0, 1, hlc_make(WALL_MS, 0));
     tell(&story, 0, 2, hlc_make(WALL_MS, 1));
@@ -128,31 +128,28 @@ static void test_sound(void **state)
     end(&story, INVARIANT_NONE);
 }
 
-static void test_stamp_before_wall_clock(void **state)
+static void test_stamp_before_wall_clock(void **)
 {
     struct story story;
 
-    (void)state;
     begin(&story);
     tell(&story, 0, 1, hlc_make(WALL_MS - 1, 5));
     end(&story, INVARIANT_MONOTONIC);
 }
 
-static void test_stamp_far_ahead(void **state)
+static void test_stamp_far_ahead(void **)
 {
     struct story story;
 
-    (void)state;
     begin(&story);
     tell(&story, 0, 1, hlc_make(WALL_MS + GOSSIP_HLC_AHEAD_MS + 2, 0));
     end(&story, INVARIANT_BOUNDS);
 }
 
-static void test_time_of_the_stamp(void **state)
+static void test_time_of_the_stamp(void **)
 {
     struct story story;
 
-    (void)state;
     begin(&story);
     save(&story, &(struct told){.seq = 1,
                                 .delivery = 1,
@@ -163,12 +160,11 @@ static void test_time_of_the_stamp(void **state)
 }
 
 /* The second node has delivered an event of the first, and writes its own with an earlier stamp. */
-static void test_stamp_not_past_its_cause(void **state)
+static void test_stamp_not_past_its_cause(void **)
 {
     struct story story;
     struct frame_entry entry = {.seq = 1};
 
-    (void)state;
     begin(&story);
     entry.id = story.authors[0].id;
     tell(&story, 0, 1, hlc_make(WALL_MS + 100, 0));
@@ -191,11 +187,10 @@ static void test_stamp_not_past_its_cause(void **state)
 }
 
 /* After a restart it could be issued again. */
-static void test_stamp_not_saved(void **state)
+static void test_stamp_not_saved(void **)
 {
     struct story story;
 
-    (void)state;
     begin(&story);
     save(&story, &(struct told){.seq = 1,
                                 .delivery = 1,
@@ -204,7 +199,7 @@ static void test_stamp_not_saved(void **state)
     end(&story, INVARIANT_DURABLE);
 }
 
-static void test_told_again(void **state)
+static void test_told_again(void **)
 {
     struct story story;
     struct frame_entry entry = {.seq = 1};
@@ -219,7 +214,6 @@ static void test_told_again(void **state)
                         .entries = &entry,
                         .entry_count = 1};
 
-    (void)state;
     begin(&story);
     entry.id = story.authors[0].id;
     tell(&story, 0, 1, hlc_make(WALL_MS, 0));
@@ -239,11 +233,10 @@ static void test_told_again(void **state)
     end(&story, INVARIANT_CAUSAL);
 }
 
-static void test_new_epoch_without_need(void **state)
+static void test_new_epoch_without_need(void **)
 {
     struct story story;
 
-    (void)state;
     begin(&story);
     tell(&story, 0, 1, hlc_make(WALL_MS, 0));
     story.authors[0].epoch[0] = 1;
@@ -256,11 +249,10 @@ static void test_new_epoch_without_need(void **state)
     end(&story, INVARIANT_MONOTONIC);
 }
 
-static void test_epoch_of_another(void **state)
+static void test_epoch_of_another(void **)
 {
     struct story story;
 
-    (void)state;
     begin(&story);
     tell(&story, 0, 1, hlc_make(WALL_MS, 0));
     story.authors[1].epoch[7] = 0;
@@ -294,32 +286,29 @@ static void end_world(struct world *world, enum invariant expected)
     world_destroy(world);
 }
 
-static void test_kept_from_the_application(void **state)
+static void test_kept_from_the_application(void **)
 {
     struct world *world = make_world();
 
-    (void)state;
     checker_cursor(world_checker(world), 0, 2);
     checker_stepped(world_checker(world), 0, world_gossip(world, 0));
     end_world(world, INVARIANT_CLOSED);
 }
 
-static void test_result_again(void **state)
+static void test_result_again(void **)
 {
     struct world *world = make_world();
     struct gossip_result result = {.dot = {gossip_self(world_gossip(world, 0)), 2}};
 
-    (void)state;
     checker_result(world_checker(world), 0, &result, "three", 5);
     end_world(world, INVARIANT_BYTES);
 }
 
-static void test_shown_with_another_stamp(void **state)
+static void test_shown_with_another_stamp(void **)
 {
     struct world *world = make_world();
     struct gossip_event event;
 
-    (void)state;
     assert_int_equal(gossip_event_get(world_gossip(world, 0),
                                       (struct gossip_dot){gossip_self(world_gossip(world, 0)), 1},
                                       &event),
@@ -331,11 +320,10 @@ static void test_shown_with_another_stamp(void **state)
 }
 
 /* The second node's log, said to be the first's, whose numbers mean other authors. */
-static void test_log_in_another_order(void **state)
+static void test_log_in_another_order(void **)
 {
     struct world *world = make_world();
 
-    (void)state;
     checker_read_log(world_checker(world), 0, world_gossip(world, 0));
     checker_read_log(world_checker(world), 1, world_gossip(world, 1));
     assert_true(world_is_sound(world));
@@ -343,11 +331,10 @@ static void test_log_in_another_order(void **state)
     end_world(world, INVARIANT_ORDER);
 }
 
-static void test_answers_of_another(void **state)
+static void test_answers_of_another(void **)
 {
     struct world *world = make_world();
 
-    (void)state;
     checker_ask(world_checker(world), 0, world_gossip(world, 0));
     assert_true(world_is_sound(world));
     checker_ask(world_checker(world), 0, world_gossip(world, 1));
@@ -362,23 +349,21 @@ static bool tell_twice(void *context, unsigned from, unsigned to,
     return false;
 }
 
-static void test_box_twice(void **state)
+static void test_box_twice(void **)
 {
     struct world *world = make_world();
 
-    (void)state;
     virtual_network_set_tap(world_network(world), tell_twice, world_checker(world));
     world_run(world, 60000);
     end_world(world, INVARIANT_NO_REUSE);
 }
 
 /* The disk is said to have been new when the process began, which counts a second boot. */
-static void test_boot_counted_twice(void **state)
+static void test_boot_counted_twice(void **)
 {
     struct world *world = make_world();
     struct gossip_store *empty;
 
-    (void)state;
     assert_int_equal(gossip_memory_open(&empty), GOSSIP_OK);
     world_kill(world, 1, VIRTUAL_DAMAGE_NONE);
     world_start(world, 1);
@@ -409,5 +394,5 @@ int main(void)
         cmocka_unit_test(test_boot_counted_twice),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

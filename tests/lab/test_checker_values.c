@@ -37,27 +37,27 @@ static struct publish_terms *ask(struct scene *scene, const char *context, const
 
 static void ignore_context(struct scene *scene)
 {
-    ask(scene, scene->context, NULL)->has_context = false;
+    ask(scene, scene->context, nullptr)->has_context = false;
 }
 
 static void empty_context(struct scene *scene)
 {
-    ask(scene, scene->context, NULL)->context.count = 0;
+    ask(scene, scene->context, nullptr)->context.count = 0;
 }
 
 static void invent_context(struct scene *scene)
 {
-    ask(scene, NULL, NULL)->has_context = true;
+    ask(scene, nullptr, nullptr)->has_context = true;
 }
 
 static void ignore_cursor(struct scene *scene)
 {
-    ask(scene, NULL, scene->cursor)->has_seen = false;
+    ask(scene, nullptr, scene->cursor)->has_seen = false;
 }
 
 static void empty_cursor(struct scene *scene)
 {
-    ask(scene, NULL, scene->cursor)->seen.count = 0;
+    ask(scene, nullptr, scene->cursor)->seen.count = 0;
 }
 
 /* The clock is right, because n1's event before has seen everything. */
@@ -69,17 +69,17 @@ static void replace_beyond_cursor(struct scene *scene)
 
 static void change_key(struct scene *scene)
 {
-    ask(scene, NULL, NULL)->key[0]++;
+    ask(scene, nullptr, nullptr)->key[0]++;
 }
 
 static void delete_instead(struct scene *scene)
 {
-    ask(scene, NULL, NULL)->deletes = true;
+    ask(scene, nullptr, nullptr)->deletes = true;
 }
 
 static void invent_ttl(struct scene *scene)
 {
-    ask(scene, NULL, NULL)->ttl_ms = 1000;
+    ask(scene, nullptr, nullptr)->ttl_ms = 1000;
 }
 
 static void write_too_early(struct scene *scene)
@@ -88,18 +88,18 @@ static void write_too_early(struct scene *scene)
 
     story_puts(scene->world, 1, "only at n2");
     context = world_context(scene->world, 1, STORY_KEY);
-    ask(scene, context, NULL)->has_context = false;
+    ask(scene, context, nullptr)->has_context = false;
     free(context);
 }
 
 static void refuse_as_missing(struct scene *scene)
 {
-    ask(scene, scene->context, NULL)->context.entries[0].seq = 9;
+    ask(scene, scene->context, nullptr)->context.entries[0].seq = 9;
 }
 
 static void refuse_as_foreign(struct scene *scene)
 {
-    ask(scene, scene->context, NULL)->key[0]++;
+    ask(scene, scene->context, nullptr)->key[0]++;
 }
 
 static void refuse_as_stale(struct scene *scene)
@@ -127,8 +127,8 @@ static void show_replaced_value(struct scene *scene)
 
 static void give_old_context(struct scene *scene)
 {
-    story_puts(scene->world, 0, NULL);
-    answer_late(scene, NULL);
+    story_puts(scene->world, 0, nullptr);
+    answer_late(scene, nullptr);
 }
 
 static void give_old_cursor(struct scene *scene)
@@ -159,8 +159,8 @@ static void show_deleted_key(struct scene *scene)
 {
     const struct gossip_query all = {.size = sizeof(all), .key = "", .match = GOSSIP_MATCH_PREFIX};
 
-    last_event(scene)->payload = NULL;
-    assert_true(world_read(scene->world, 0, &all, NULL));
+    last_event(scene)->payload = nullptr;
+    assert_true(world_read(scene->world, 0, &all, nullptr));
 }
 
 /* n1 puts a value with a ttl beside n2's. Returns the record of that put. */
@@ -193,7 +193,7 @@ static struct history_event *fork_with_put(struct scene *scene, const char *cont
 
 static void copy_replaces_more(struct scene *scene)
 {
-    counts_clear(&fork_with_put(scene, NULL)->truth);
+    counts_clear(&fork_with_put(scene, nullptr)->truth);
 }
 
 static void copy_replaces_less(struct scene *scene)
@@ -203,10 +203,10 @@ static void copy_replaces_less(struct scene *scene)
 
 static void copy_has_another_key(struct scene *scene)
 {
-    fork_with_put(scene, NULL)->key[0]++;
+    fork_with_put(scene, nullptr)->key[0]++;
 }
 
-static void test_crimes(void **state)
+static void test_crimes(void **)
 {
     static const struct {
         void (*commit)(struct scene *scene);
@@ -238,7 +238,6 @@ static void test_crimes(void **state)
         {copy_has_another_key, INVARIANT_VALUES, "another key or payload"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(crimes) / sizeof(crimes[0]); i++) {
         struct world *world = story_begin(&(struct story){.seed = 1, .store = WORLD_SQLITE}, 2);
         const struct violation *violation = world_violation(world);
@@ -253,7 +252,7 @@ static void test_crimes(void **state)
         crimes[i].commit(&scene);
         world_run(world, 3 * STORY_MINUTE_MS);
         if (violation->invariant != crimes[i].invariant ||
-            strstr(violation->witness, crimes[i].witness) == NULL)
+            strstr(violation->witness, crimes[i].witness) == nullptr)
             fail_msg("crime %zu: %s: %s", i, invariant_name(violation->invariant),
                      violation->witness);
         free(scene.context);
@@ -266,5 +265,5 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_crimes)};
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

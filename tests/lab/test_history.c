@@ -17,11 +17,9 @@
 #include "tests/support/hand_made.h"
 #include "tests/support/property.h"
 
-enum {
-    MODEL_SIZE = 700,
-    MODEL_STEPS = 20000,
-    EVENTS = 300,
-};
+constexpr int MODEL_SIZE = 700;
+constexpr int MODEL_STEPS = 20000;
+constexpr int EVENTS = 300;
 
 /* ---- Sets and counts. ---- */
 
@@ -34,13 +32,12 @@ static uint32_t model_missing(const bool *a, const bool *b, uint32_t first)
     return HISTORY_NONE;
 }
 
-static void test_sets(void **state)
+static void test_sets(void **)
 {
     static bool models[3][MODEL_SIZE];
-    struct event_set sets[3] = {{0}};
+    struct event_set sets[3] = {{}};
     uint64_t lots = random_start();
 
-    (void)state;
     for (unsigned step = 0; step < MODEL_STEPS; step++) {
         unsigned a = (unsigned)random_below(&lots, 3);
         unsigned b = (unsigned)random_below(&lots, 3);
@@ -85,13 +82,12 @@ static void test_sets(void **state)
     }
 }
 
-static void test_counts(void **state)
+static void test_counts(void **)
 {
     static uint64_t models[3][MODEL_SIZE];
-    struct counts counts[3] = {{0}};
+    struct counts counts[3] = {{}};
     uint64_t lots = random_start();
 
-    (void)state;
     for (unsigned step = 0; step < MODEL_STEPS; step++) {
         unsigned a = (unsigned)random_below(&lots, 3);
         unsigned b = (unsigned)random_below(&lots, 3);
@@ -222,17 +218,16 @@ static unsigned village_wander(struct village *village)
     return node;
 }
 
-static void test_right_clocks_fit(void **state)
+static void test_right_clocks_fit(void **)
 {
     struct village *village = village_create(random_start());
     struct history *history = &village->history;
     uint64_t pairs = 0;
     unsigned ordered = 0;
 
-    (void)state;
     while (history->event_count < EVENTS) {
         unsigned node = village_wander(village);
-        struct event_set past = {0};
+        struct event_set past = {};
         uint32_t event;
 
         event_set_copy(&past, &village->delivered[node]);
@@ -257,11 +252,10 @@ static void test_right_clocks_fit(void **state)
 }
 
 /* A clock that counts one event too many, of somebody else's. */
-static void test_clock_ahead(void **state)
+static void test_clock_ahead(void **)
 {
     uint64_t seed = random_start();
 
-    (void)state;
     for (unsigned run = 0; run < 100; run++) {
         struct village *village = village_create(seed + run);
         struct history *history = &village->history;
@@ -290,11 +284,10 @@ static void test_clock_ahead(void **state)
 }
 
 /* A clock that does not count something that was delivered. */
-static void test_clock_behind(void **state)
+static void test_clock_behind(void **)
 {
     uint64_t seed = random_start();
 
-    (void)state;
     for (unsigned run = 0; run < 100; run++) {
         struct village *village = village_create(seed + run);
         struct history *history = &village->history;
@@ -323,13 +316,12 @@ static void test_clock_behind(void **state)
 }
 
 /* A clock that names what does not exist yet shows when that is written. */
-static void test_clock_of_the_future(void **state)
+static void test_clock_of_the_future(void **)
 {
     struct village *village = village_create(1);
     struct history *history = &village->history;
     uint32_t event;
 
-    (void)state;
     village_write_right(village, 1);
     village_meet(village, 0, 1);
     event = village_write(village, 0, (const uint64_t[HAND_AUTHORS]){0, 2, 0, 0});
@@ -340,16 +332,15 @@ static void test_clock_of_the_future(void **state)
 }
 
 /* Past HISTORY_EXACT pairs are drawn, and a clock that is wrong about many of them is found. */
-static void test_beyond_exact(void **state)
+static void test_beyond_exact(void **)
 {
     static const uint64_t nothing[HAND_AUTHORS];
     struct village *village = village_create(random_start());
     struct history *history = &village->history;
-    uint64_t claims[HAND_AUTHORS] = {0};
+    uint64_t claims[HAND_AUTHORS] = {};
     uint32_t event;
     uint32_t found;
 
-    (void)state;
     /* 0 and 1 know each other, 2 and 3 have heard nobody. */
     while (history->event_count < HISTORY_EXACT) {
         village_write_right(village, (unsigned)history->event_count % HAND_AUTHORS);
@@ -388,7 +379,7 @@ static void test_beyond_exact(void **state)
 }
 
 /* What nobody has seen may be written again, another way; what it named for the first time too. */
-static void test_forgotten(void **state)
+static void test_forgotten(void **)
 {
     struct village *village = village_create(1);
     struct history *history = &village->history;
@@ -396,7 +387,6 @@ static void test_forgotten(void **state)
     uint32_t first;
     uint32_t again;
 
-    (void)state;
     village_write_right(village, 1);
     first = village_write_right(village, 0);
     village_meet(village, 0, 1);
@@ -438,7 +428,7 @@ static uint32_t village_fork(struct village *village, unsigned node, struct hand
 
 /* One dot, two contents: each is an event of its own, with a chain of its own, and of neither of
  * them, nor of what follows them, is it asked what happened before what. */
-static void test_forked(void **state)
+static void test_forked(void **)
 {
     struct village *village = village_create(1);
     struct history *history = &village->history;
@@ -447,7 +437,6 @@ static void test_forked(void **state)
     uint32_t second;
     uint32_t third;
 
-    (void)state;
     village_write_right(village, 1);
     first = village_write_right(village, 0);
     before = village->authors[0];
@@ -493,12 +482,11 @@ static void test_forked(void **state)
     village_destroy(village);
 }
 
-static void test_evicted(void **state)
+static void test_evicted(void **)
 {
     struct village *village = village_create(1);
     struct history *history = &village->history;
 
-    (void)state;
     village_write_right(village, 1);
     village_write_right(village, 1);
     history_evict(history, 1, 3);
@@ -516,7 +504,7 @@ static void test_evicted(void **state)
     village_destroy(village);
 }
 
-static void test_unreadable(void **state)
+static void test_unreadable(void **)
 {
     static const uint64_t claims[HAND_AUTHORS] = {0, 1, 0, 0};
     struct village *village = village_create(1);
@@ -524,7 +512,6 @@ static void test_unreadable(void **state)
     struct hand_event written;
     char reason[HISTORY_TEXT_MAX];
 
-    (void)state;
     village_write_right(village, 1);
     memcpy(stranger, village->authors, sizeof(stranger));
     stranger[1].id[0] = 99;
@@ -553,7 +540,7 @@ static void test_unreadable(void **state)
     village_destroy(village);
 }
 
-static void test_texts(void **state)
+static void test_texts(void **)
 {
     static const uint8_t second_id[GOSSIP_ID_SIZE] = {77};
     struct village *village = village_create(1);
@@ -561,7 +548,6 @@ static void test_texts(void **state)
     char text[HISTORY_TEXT_MAX];
     uint32_t second;
 
-    (void)state;
     second = history_add_author(history, second_id, second_id, 1);
     assert_int_equal(history_find_author(history, second_id), second);
     assert_int_equal(history->authors[second].ordinal, 1);
@@ -600,5 +586,5 @@ int main(void)
         cmocka_unit_test(test_texts),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

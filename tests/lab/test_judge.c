@@ -14,7 +14,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-enum { NODES = 3 };
+constexpr int NODES = 3;
 
 struct tale {
     struct script script;
@@ -63,7 +63,7 @@ static void show_content(struct tale *tale, uint64_t time_ms, unsigned by, unsig
 {
     uint8_t id[GOSSIP_ID_SIZE];
     uint8_t hash[GOSSIP_HASH_SIZE] = {(uint8_t)seq, (uint8_t)node, (uint8_t)content[0]};
-    struct counts counts = {0};
+    struct counts counts = {};
 
     make_id(node, 1, id);
     for (unsigned i = 0; i < NODES; i++)
@@ -94,7 +94,7 @@ static void reissue_in(struct tale *tale, uint64_t time_ms, unsigned by, unsigne
     const uint8_t hash[GOSSIP_HASH_SIZE] = {77, (uint8_t)epoch};
     const uint8_t again[GOSSIP_HASH_SIZE] = {1, 0, 't'};
     uint8_t id[GOSSIP_ID_SIZE];
-    struct counts clock = {0};
+    struct counts clock = {};
 
     make_id(0, epoch, id);
     counts_set(&clock, author(tale, 0, epoch), 1);
@@ -119,7 +119,7 @@ static void reissue(struct tale *tale, uint64_t time_ms, unsigned by)
 
 static void read_clock(struct tale *tale, unsigned node, const uint64_t clock[NODES])
 {
-    struct counts counts = {0};
+    struct counts counts = {};
 
     for (unsigned i = 0; i < NODES; i++)
         if (clock[i] > 0)
@@ -133,7 +133,7 @@ static void read_clock(struct tale *tale, unsigned node, const uint64_t clock[NO
 /* Judges the statement in line 2: "" where it holds, else the witness. */
 static void expect_witness(struct tale *tale, const char *witness)
 {
-    struct text text = {0};
+    struct text text = {};
     bool holds = judge(&tale->journal, &tale->script, &tale->script.statements[1], &text);
 
     assert_string_equal(text.data ? text.data : "", witness);
@@ -141,45 +141,43 @@ static void expect_witness(struct tale *tale, const char *witness)
     text_clear(&text);
 }
 
-static void test_converged(void **state)
+static void test_converged(void **)
 {
     struct tale tale;
 
-    (void)state;
     begin(&tale, "expect converged");
     for (unsigned i = 0; i < NODES; i++)
         read_clock(&tale, i, CLOCK(1, 0, 2));
     expect_witness(&tale, "");
     read_clock(&tale, 1, CLOCK(1, 0, 3));
     expect_witness(&tale, "n1 has {n1:1 n3:2}\nn2 has {n1:1 n3:3}\nn3 has {n1:1 n3:2}\n");
-    journal_ended(&tale.journal, 5, 2, 1, 137, NULL); /* Who is down is not asked. */
+    journal_ended(&tale.journal, 5, 2, 1, 137, nullptr); /* Who is down is not asked. */
     expect_witness(&tale, "");
     journal_started(&tale.journal, 6, 1);
     expect_witness(&tale, "n1 has {n1:1 n3:2}\nn2 has {n1:1 n3:3}\nn3 has {n1:1 n3:2}\n");
     journal_paused(&tale.journal, 1, true);
     expect_witness(&tale, "");
-    journal_ended(&tale.journal, 7, 2, 0, 137, NULL);
-    journal_ended(&tale.journal, 7, 2, 2, 137, NULL);
+    journal_ended(&tale.journal, 7, 2, 0, 137, nullptr);
+    journal_ended(&tale.journal, 7, 2, 2, 137, nullptr);
     expect_witness(&tale, "no node runs\n");
     end(&tale);
     begin(&tale, "expect converged n1 n2");
-    journal_ended(&tale.journal, 5, 2, 1, 137, NULL);
+    journal_ended(&tale.journal, 5, 2, 1, 137, nullptr);
     read_clock(&tale, 0, CLOCK(1, 0, 2));
     expect_witness(&tale, "n2 does not run\n");
     end(&tale);
 }
 
-static void test_no_loss(void **state)
+static void test_no_loss(void **)
 {
     struct tale tale;
 
-    (void)state;
     begin(&tale, "expect no-loss");
     show(&tale, 1000, 0, 0, 1, CLOCK(1, 0, 0));
     show(&tale, 1100, 1, 0, 1, CLOCK(1, 0, 0));
     expect_witness(&tale,
                    "n1:1 \"text\", published by n1 at 1.000 s, is not at n3; it is at n1 n2\n");
-    journal_ended(&tale.journal, 1200, 2, 2, 137, NULL);
+    journal_ended(&tale.journal, 1200, 2, 2, 137, nullptr);
     expect_witness(&tale, "");
     journal_started(&tale.journal, 1300, 2);
     /* Issued again under another name, it is not lost. */
@@ -190,11 +188,10 @@ static void test_no_loss(void **state)
 }
 
 /* An event that was written again twice is not lost at a node that has only one of the copies. */
-static void test_no_loss_of_copies(void **state)
+static void test_no_loss_of_copies(void **)
 {
     struct tale tale;
 
-    (void)state;
     begin(&tale, "expect no-loss");
     show(&tale, 1000, 0, 0, 1, CLOCK(1, 0, 0));
     reissue_in(&tale, 1100, 0, 2);
@@ -211,11 +208,10 @@ static void test_no_loss_of_copies(void **state)
     end(&tale);
 }
 
-static void test_restored(void **state)
+static void test_restored(void **)
 {
     struct tale tale;
 
-    (void)state;
     begin(&tale, "expect no-loss");
     show(&tale, 1, 0, 0, 1, CLOCK(1, 0, 0));
     show(&tale, 2, 1, 0, 1, CLOCK(1, 0, 0));
@@ -239,11 +235,10 @@ static void test_restored(void **state)
     end(&tale);
 }
 
-static void test_causal(void **state)
+static void test_causal(void **)
 {
     struct tale tale;
 
-    (void)state;
     begin(&tale, "expect causal");
     show(&tale, 1, 0, 0, 1, CLOCK(1, 0, 0));
     show(&tale, 2, 1, 0, 1, CLOCK(1, 0, 0));
@@ -264,11 +259,10 @@ static void test_causal(void **state)
 }
 
 /* A clock that claims too little, and one that claims too much. */
-static void test_clocks_that_lie(void **state)
+static void test_clocks_that_lie(void **)
 {
     struct tale tale;
 
-    (void)state;
     begin(&tale, "expect causal");
     show(&tale, 1, 0, 0, 1, CLOCK(1, 0, 0));
     show(&tale, 2, 1, 0, 1, CLOCK(1, 0, 0));
@@ -291,11 +285,10 @@ static void test_clocks_that_lie(void **state)
 }
 
 /* A dot that was used twice: clocks that are the same then say nothing of what is there. */
-static void test_same_dot_twice(void **state)
+static void test_same_dot_twice(void **)
 {
     struct tale tale;
 
-    (void)state;
     begin(&tale, "expect converged");
     show(&tale, 1, 0, 0, 1, CLOCK(1, 0, 0));
     show(&tale, 2, 1, 0, 1, CLOCK(1, 0, 0));
@@ -322,21 +315,20 @@ static void test_same_dot_twice(void **state)
     }
     expect_witness(&tale, "n1:1 \"other\", which n1 has not shown, first seen at 0.003 s, is cut "
                           "off by a fork, and not yet written again\n");
-    journal_ended(&tale.journal, 5, 1, 0, 0, NULL); /* Now no node can do that. */
+    journal_ended(&tale.journal, 5, 1, 0, 0, nullptr); /* Now no node can do that. */
     expect_witness(&tale, "");
     end(&tale);
 }
 
-static void test_monotonic(void **state)
+static void test_monotonic(void **)
 {
     struct tale tale;
 
-    (void)state;
     begin(&tale, "expect monotonic");
     read_clock(&tale, 0, CLOCK(1, 0, 0));
     read_clock(&tale, 0, CLOCK(1, 3, 0));
     expect_witness(&tale, "");
-    journal_ended(&tale.journal, 0, 2, 0, 137, NULL);
+    journal_ended(&tale.journal, 0, 2, 0, 137, nullptr);
     journal_started(&tale.journal, 0, 0);
     read_clock(&tale, 0, CLOCK(1, 2, 0)); /* A restart is no excuse, */
     expect_witness(&tale, "the clock of n1 has gone back: at 0.000 s it is {n1:1 n2:2}, and was "
@@ -351,11 +343,10 @@ static void test_monotonic(void **state)
     end(&tale);
 }
 
-static void test_clock(void **state)
+static void test_clock(void **)
 {
     struct tale tale;
 
-    (void)state;
     begin(&tale, "expect clock n1 n2 {n1:1 n2:2 n3:0}");
     read_clock(&tale, 0, CLOCK(1, 2, 0));
     read_clock(&tale, 1, CLOCK(1, 2, 0));
@@ -374,7 +365,7 @@ static void test_clock(void **state)
     end(&tale);
 }
 
-static void test_relation(void **state)
+static void test_relation(void **)
 {
     static const struct {
         const char *relation;
@@ -391,9 +382,8 @@ static void test_relation(void **state)
         {"n1:1 n2:1 concurrent", false, 1, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        struct text text = {0};
+        struct text text = {};
         struct tale tale;
         char line[64];
 
@@ -410,7 +400,7 @@ static void test_relation(void **state)
     }
 }
 
-static void test_counts(void **state)
+static void test_counts(void **)
 {
     static const struct {
         const char *expectation;
@@ -430,7 +420,6 @@ static void test_counts(void **state)
         {"exit n1 0", "n1 runs still\n"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct tale tale;
         char line[64];
@@ -446,7 +435,7 @@ static void test_counts(void **state)
     }
 }
 
-static void test_ends(void **state)
+static void test_ends(void **)
 {
     static const struct {
         const char *line;
@@ -463,14 +452,13 @@ static void test_ends(void **state)
         {"disk n2 slow 5ms", 74, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        struct text text = {0};
+        struct text text = {};
         struct tale tale;
 
         begin(&tale, cases[i].line);
         journal_done(&tale.journal, 1, 2, cases[i].line);
-        journal_ended(&tale.journal, 1, 2, 0, 137, NULL);
+        journal_ended(&tale.journal, 1, 2, 0, 137, nullptr);
         assert_true(judge_ends(&tale.journal, &tale.script, &text));
         journal_ended(&tale.journal, 2500, 0, 1, cases[i].code, "it was tired");
         assert_int_equal(judge_ends(&tale.journal, &tale.script, &text), cases[i].is_excused);
@@ -481,7 +469,7 @@ static void test_ends(void **state)
     }
     /* A disk that is well again explains nothing. */
     {
-        struct text text = {0};
+        struct text text = {};
         struct tale tale;
 
         begin(&tale, "disk n2 fail\ndisk n2 ok");
@@ -499,20 +487,19 @@ static void test_ends(void **state)
         struct tale tale;
 
         begin(&tale, "expect exit n2 0");
-        journal_ended(&tale.journal, 2, 2, 1, 137, NULL);
+        journal_ended(&tale.journal, 2, 2, 1, 137, nullptr);
         expect_witness(&tale, "n2 has ended with 137\n");
-        journal_ended(&tale.journal, 3, 2, 1, 0, NULL);
+        journal_ended(&tale.journal, 3, 2, 1, 0, nullptr);
         expect_witness(&tale, "");
         end(&tale);
     }
 }
 
 /* Where nobody runs, nothing holds of everybody. */
-static void test_nobody_runs(void **state)
+static void test_nobody_runs(void **)
 {
     static const char *const expectations[] = {"events * 99", "events * 0", "converged", "no-loss"};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(expectations) / sizeof(expectations[0]); i++) {
         struct tale tale;
         char line[64];
@@ -520,19 +507,18 @@ static void test_nobody_runs(void **state)
         snprintf(line, sizeof(line), "expect %s", expectations[i]);
         begin(&tale, line);
         for (unsigned j = 0; j < NODES; j++)
-            journal_ended(&tale.journal, 1, 1, j, 137, NULL);
+            journal_ended(&tale.journal, 1, 1, j, 137, nullptr);
         expect_witness(&tale, "no node runs\n");
         end(&tale);
     }
 }
 
 /* Of what is wrong only the first few are shown, and the others counted. */
-static void test_long_witness(void **state)
+static void test_long_witness(void **)
 {
-    struct text text = {0};
+    struct text text = {};
     struct tale tale;
 
-    (void)state;
     begin(&tale, "expect no-loss");
     for (uint64_t i = 1; i <= 20; i++)
         show(&tale, i, 0, 0, i, CLOCK(i, 0, 0));
@@ -542,12 +528,11 @@ static void test_long_witness(void **state)
     end(&tale);
 }
 
-static void test_figures(void **state)
+static void test_figures(void **)
 {
     struct figures figures;
     struct tale tale;
 
-    (void)state;
     begin(&tale, "partition n1 n2 | n3\nheal");
     journal_done(&tale.journal, 100, 2, "partition n1 n2 | n3");
     show(&tale, 1000, 0, 0, 1, CLOCK(1, 0, 0));
@@ -582,12 +567,11 @@ static void test_figures(void **state)
 
 /* Real processes are heard in any order: that an event was shown elsewhere may be heard before its
  * writer is. */
-static void test_figures_of_late_writers(void **state)
+static void test_figures_of_late_writers(void **)
 {
     struct figures figures;
     struct tale tale;
 
-    (void)state;
     begin(&tale, "heal");
     show(&tale, 1000, 1, 0, 1, CLOCK(1, 0, 0));
     show(&tale, 1003, 0, 0, 1, CLOCK(1, 0, 0));
@@ -602,20 +586,19 @@ static void test_figures_of_late_writers(void **state)
 }
 
 /* A node that is down waits for nothing, and what restored files show again is no delivery. */
-static void test_figures_of_restarts(void **state)
+static void test_figures_of_restarts(void **)
 {
     struct figures figures;
     struct tale tale;
 
-    (void)state;
     begin(&tale, "heal");
     journal_backed_up(&tale.journal, 1, STATEMENT_BACKUP);
-    journal_ended(&tale.journal, 500, 2, 2, 137, NULL);
+    journal_ended(&tale.journal, 500, 2, 2, 137, nullptr);
     show(&tale, 1000, 0, 0, 1, CLOCK(1, 0, 0));
     show(&tale, 1010, 1, 0, 1, CLOCK(1, 0, 0));
     journal_started(&tale.journal, 9000, 2);
     show(&tale, 9020, 2, 0, 1, CLOCK(1, 0, 0));
-    journal_ended(&tale.journal, 9100, 2, 1, 137, NULL);
+    journal_ended(&tale.journal, 9100, 2, 1, 137, nullptr);
     journal_restored(&tale.journal, 9200, 2, 1);
     journal_started(&tale.journal, 9300, 1);
     show(&tale, 9900, 1, 0, 1, CLOCK(1, 0, 0));
@@ -627,12 +610,11 @@ static void test_figures_of_restarts(void **state)
 }
 
 /* Who has an event under another name lacks nothing. */
-static void test_figures_of_reissues(void **state)
+static void test_figures_of_reissues(void **)
 {
     struct figures figures;
     struct tale tale;
 
-    (void)state;
     begin(&tale, "partition n1 n2 | n3\nheal");
     journal_done(&tale.journal, 100, 2, "partition n1 n2 | n3");
     show(&tale, 1000, 0, 0, 1, CLOCK(1, 0, 0));
@@ -651,12 +633,11 @@ static void test_figures_of_reissues(void **state)
 }
 
 /* The same if nobody shows the original any more. */
-static void test_figures_of_copies(void **state)
+static void test_figures_of_copies(void **)
 {
     struct figures figures;
     struct tale tale;
 
-    (void)state;
     begin(&tale, "partition n1 n2 | n3\nheal");
     journal_done(&tale.journal, 100, 2, "partition n1 n2 | n3");
     reissue_in(&tale, 1000, 0, 2);
@@ -695,5 +676,5 @@ int main(void)
         cmocka_unit_test(test_figures_of_copies),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -384,9 +384,8 @@ static const struct {
     {BYTES("{ \"nodes\": 3 }\n"), "1: found { \"nodes\": 3 }, expected " A_STATEMENT},
 };
 
-static void test_bad(void **state)
+static void test_bad(void **)
 {
-    (void)state;
     for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
         char error[SCRIPT_ERROR_MAX] = "";
         char expected[SCRIPT_ERROR_MAX];
@@ -411,13 +410,12 @@ static void refuse(const char *text, size_t size, const char *expected)
 }
 
 /* What is too long is refused before anybody looks at it. */
-static void test_too_long(void **state)
+static void test_too_long(void **)
 {
     const size_t size = SCRIPT_SIZE_MAX + 1;
     char *text = room_new(size);
     size_t used;
 
-    (void)state;
     memset(text, ' ', size);
     refuse(text, size, "x.lab:1: found a file of 1048577 bytes, expected at most 1048576");
     refuse(text, 5000, "x.lab:1: found a line of 5000 bytes, expected at most 4096");
@@ -433,14 +431,13 @@ static void test_too_long(void **state)
 }
 
 /* However a script is cut off or mangled, it is read or refused with its name and a line. */
-static void test_cut_off(void **state)
+static void test_cut_off(void **)
 {
     static const char whole[] = "nodes a b c down c\nperiod 500ms\nlink a -> * loss 5%\n"
                                 "at 1s every 2s until 9s publish a b \"x\\x41\" # no\n"
                                 "at 10s\npartition a | *\nload 5/s of 1KiB on * until 20s\n"
                                 "expect clock a {a:1 b'2:3} within 5s\nat 30s skew a -5s\n";
 
-    (void)state;
     for (size_t i = 0; i < sizeof(whole); i++) {
         for (unsigned byte = 0; byte < 256; byte += i % 7 == 0 ? 1 : 51) {
             char error[SCRIPT_ERROR_MAX] = "";
@@ -467,14 +464,14 @@ static void read_good(const char *text, struct script *ret_script)
         fail_msg("%s", error);
 }
 
-static void test_access(void **state)
+static void test_access(void **)
 {
     static const struct {
         const char *text;
         unsigned nodes;
         struct virtual_access access;
     } cases[] = {
-        {"access a off", 1, {0}},
+        {"access a off", 1, {}},
         {"access a b up 1Mbit/s", 2, {.up = 125000, .queue_ms = 200}},
         {"access * loss 1% queue 2s jitter 3ms latency 4ms up 5kB/s down 6kB/s",
          3,
@@ -488,7 +485,6 @@ static void test_access(void **state)
         {"access a awful", 1, {250000, 250000, 200, 50, 300, 100000}},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct script script;
         const struct statement *statement;
@@ -504,12 +500,11 @@ static void test_access(void **state)
     }
 }
 
-static void test_nodes(void **state)
+static void test_nodes(void **)
 {
     struct script script;
     char names[64];
 
-    (void)state;
     read_good("# first a word\n\nnodes 3 down n2 # then nodes\n", &script);
     assert_int_equal(script.node_count, 3);
     assert_string_equal(script.nodes[2].name, "n3");
@@ -527,12 +522,11 @@ static void test_nodes(void **state)
     script_clear(&script);
 }
 
-static void test_times(void **state)
+static void test_times(void **)
 {
     struct script script;
     const struct statement *statements;
 
-    (void)state;
     read_good("nodes 3\n"
               "at 1s every 500ms until 2m kill *\n"
               "at +1h expect converged within 10\n"
@@ -597,14 +591,13 @@ static void add_good(struct script *script, const char *line)
 
 /* Line by line, a script is the same as all at once; a line that does not fit leaves it as it was.
  */
-static void test_line_by_line(void **state)
+static void test_line_by_line(void **)
 {
     char error[SCRIPT_ERROR_MAX] = "";
     struct script script;
     struct script again;
     char words[64];
 
-    (void)state;
     read_good("# by hand\nnodes 2\n", &script);
     add_good(&script, "at +1s stop n2  # 1.000 s");
     add_bad(&script, "at +1s kill n2",
@@ -650,12 +643,11 @@ static void test_line_by_line(void **state)
 
 /* What is waited for is mostly there at once. So the limit holds for each wait, not for their
  * sum, and an experiment by hand can wait as often as its user likes. */
-static void test_many_waits(void **state)
+static void test_many_waits(void **)
 {
     struct script script;
     struct script again;
 
-    (void)state;
     read_good("nodes 2\n", &script);
     script.by_hand = true;
     for (int i = 0; i < 100; i++)
@@ -673,12 +665,11 @@ static void test_many_waits(void **state)
 }
 
 /* An experiment by hand can be up for days, and its script still fits in one. */
-static void test_long_pauses(void **state)
+static void test_long_pauses(void **)
 {
     struct script script;
     struct script again;
 
-    (void)state;
     read_good("nodes 2\n", &script);
     script.by_hand = true;
     for (int i = 0; i < 50; i++) {
@@ -695,12 +686,11 @@ static void test_long_pauses(void **state)
     script_clear(&script);
 }
 
-static void test_what(void **state)
+static void test_what(void **)
 {
     struct script script;
     const struct statement *at;
 
-    (void)state;
     read_good("nodes 3\n"
               "link * -> n2 latency 20ms jitter 1s loss 0.25% duplicate 100%\n"
               "publish n1 \"a # \\\"b\\\" \\xC3\\xA9z\\n\"# text\n"
@@ -764,12 +754,11 @@ static void test_what(void **state)
 }
 
 /* A statement as it is shown: without its time and its comment, but with # in a text. */
-static void test_words(void **state)
+static void test_words(void **)
 {
     struct script script;
     char line[64];
 
-    (void)state;
     read_good("nodes 2\r\n\tat 5s  publish n1 \"a#b\"   # c\r\nat 6s\n  heal", &script);
     script_words(&script, &script.statements[1], line, sizeof(line));
     assert_string_equal(line, "publish n1 \"a#b\"");
@@ -779,7 +768,7 @@ static void test_words(void **state)
 }
 
 /* What a place cannot do is said before anything starts there. */
-static void test_places(void **state)
+static void test_places(void **)
 {
     static const struct {
         const char *line;
@@ -793,7 +782,6 @@ static void test_places(void **state)
     struct script script;
     char error[SCRIPT_ERROR_MAX];
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         unsigned all = (1U << ABILITIES) - 1;
         char text[64];
@@ -827,7 +815,7 @@ static bool has_word(const char *text, const char *word)
 /* The reference from the first `from` to the next `to`, the caller's to free. */
 static char *read_reference(const char *from, const char *to)
 {
-    struct text page = {0};
+    struct text page = {};
     const char *start;
     char *part;
 
@@ -843,7 +831,7 @@ static char *read_reference(const char *from, const char *to)
  * name. lab.py checks that the help has the same grammar. Frees both texts. */
 static void require_described(const struct script_row *rows, int count, char *grammar, char *table)
 {
-    struct node_set described = {0};
+    struct node_set described = {};
 
     for (const char *cell = table; (cell = strstr(cell, "\n| `")); cell++) {
         for (const char *name = cell + 4;; name += strlen("`, `")) {
@@ -866,9 +854,8 @@ static void require_described(const struct script_row *rows, int count, char *gr
     free(table);
 }
 
-static void test_rows_are_described(void **state)
+static void test_rows_are_described(void **)
 {
-    (void)state;
     require_described(statement_rows, STATEMENTS,
                       read_reference("\n    STATEMENT ", "\n    EXPECTATION "),
                       read_reference("\n## Statements\n", "\n### "));
@@ -878,11 +865,10 @@ static void test_rows_are_described(void **state)
 }
 
 /* test_bad() checks that A_STATEMENT is the error. Shells complete what can be typed by hand. */
-static void test_rows_are_offered(void **state)
+static void test_rows_are_offered(void **)
 {
     extern const struct command command_lab;
 
-    (void)state;
     for (const struct script_row *row = statement_rows; row < statement_rows + STATEMENTS; row++) {
         bool is_typed =
             !(row->traits & TRAIT_SETTING) && (stage_local.ops->abilities >> row->needs & 1);
@@ -913,5 +899,5 @@ int main(void)
         cmocka_unit_test(test_rows_are_offered),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -75,13 +75,13 @@ static int turn(void *state)
 
 static int sql(sqlite3 *db, const char *text)
 {
-    return sqlite3_exec(db, text, NULL, NULL, NULL);
+    return sqlite3_exec(db, text, nullptr, nullptr, nullptr);
 }
 
 static int command(void *state, const char *text, char *ret_output, size_t size)
 {
     const struct process *process = state;
-    char **cells = NULL;
+    char **cells = nullptr;
     int rows = 0;
     int columns = 0;
     uint64_t ticket;
@@ -95,7 +95,7 @@ static int command(void *state, const char *text, char *ret_output, size_t size)
                                          .data = "x",
                                          .data_size = 1},
             &ticket);
-    error = sqlite3_get_table(process->db, text, &cells, &rows, &columns, NULL);
+    error = sqlite3_get_table(process->db, text, &cells, &rows, &columns, nullptr);
     snprintf(ret_output, size, "%s\n",
              error      ? sqlite3_errmsg(process->db)
              : rows > 0 ? cells[columns]
@@ -122,7 +122,7 @@ static struct gossip_sim *begin(uint64_t seed, const char *lines)
 {
     struct gossip_sim *sim;
 
-    habits = (struct habits){0};
+    habits = (struct habits){};
     assert_int_equal(gossip_sim_open(seed, &program, &sim), GOSSIP_OK);
     if (gossip_sim_do(sim, lines) != 0)
         fail_msg("%s", gossip_sim_explain(sim));
@@ -135,19 +135,18 @@ static void says(struct gossip_sim *sim, int got, int wanted, const char *words)
         fail_msg("%d: %s", got, gossip_sim_explain(sim));
 }
 
-static void test_calls_are_checked(void **state)
+static void test_calls_are_checked(void **)
 {
     struct gossip_sim_program bad = {.size = sizeof(bad)};
     struct gossip_sim *other;
     struct gossip_sim *sim;
 
-    (void)state;
     assert_int_equal(gossip_sim_open(1, &bad, &sim), GOSSIP_ERR_INVALID);
     bad = (struct gossip_sim_program){.size = 8, .start = start};
     assert_int_equal(gossip_sim_open(1, &bad, &sim), GOSSIP_ERR_INVALID);
     assert_int_equal(gossip_sim_open(1, &program, &sim), GOSSIP_OK);
     assert_int_equal(gossip_sim_open(1, &program, &other), GOSSIP_ERR_LOCKED);
-    says(sim, gossip_sim_finish(sim, NULL), GOSSIP_ERR_INVALID, "nothing was played");
+    says(sim, gossip_sim_finish(sim, nullptr), GOSSIP_ERR_INVALID, "nothing was played");
     says(sim, gossip_sim_do(sim, ""), GOSSIP_ERR_INVALID, "expected nodes");
     says(sim, gossip_sim_do(sim, "nodes 9\nkill n10"), GOSSIP_ERR_INVALID,
          "script.lab:2: found n10");
@@ -164,32 +163,30 @@ static void test_calls_are_checked(void **state)
     says(sim, gossip_sim_finish(sim, "/dev/null/out"), GOSSIP_ERR_IO, "/dev/null/out");
     says(sim, gossip_sim_do(sim, "start cart"), GOSSIP_ERR_STOPPED, "finished");
     gossip_sim_close(sim);
-    gossip_sim_close(NULL);
+    gossip_sim_close(nullptr);
 }
 
-static void test_time_passes_across_calls(void **state)
+static void test_time_passes_across_calls(void **)
 {
     struct gossip_sim *sim = begin(1, "nodes 1\nevery 1s for 9s publish n1 \"\\#\"\nat +4500ms");
 
-    (void)state;
     assert_true(habits.turns >= 45);
     assert_int_equal(habits.popped, 5);
     assert_int_equal(
         gossip_sim_do(sim, "skew n1 +1h\nat +500ms\n"
                            "expect output n1 \"SELECT datetime()\" \"2027-01-15 09:00:05\""),
         0);
-    assert_int_equal(gossip_sim_finish(sim, NULL), 0);
+    assert_int_equal(gossip_sim_finish(sim, nullptr), 0);
     assert_int_equal(habits.popped, 9);  /* The run ends with the tenth turn. */
     assert_int_equal(habits.results, 0); /* Those of the script are not the program's. */
     gossip_sim_close(sim);
 }
 
-static void test_the_lab_sees_what_the_program_writes(void **state)
+static void test_the_lab_sees_what_the_program_writes(void **)
 {
     struct gossip_sim *sim =
         begin(7, "nodes 2\nat 2s partition n1 | n2\nrun * \"put k\"\nexpect events * 1");
 
-    (void)state;
     assert_int_equal(habits.results, 2);
     says(sim, gossip_sim_do(sim, "expect same-values"), 1, "with seed 7:");
     says(sim,
@@ -203,7 +200,7 @@ static void test_the_lab_sees_what_the_program_writes(void **state)
     gossip_sim_close(sim);
 }
 
-static void test_files_share_the_faults_of_the_node(void **state)
+static void test_files_share_the_faults_of_the_node(void **)
 {
     struct gossip_sim *sim = begin(
         1, "nodes 1\n"
@@ -223,23 +220,21 @@ static void test_files_share_the_faults_of_the_node(void **state)
     const struct process *process = gossip_sim_state(sim, "n1");
     sqlite3 *second = open_db(process->machine);
 
-    (void)state;
     assert_int_equal(sql(process->db, "BEGIN; INSERT INTO t VALUES (16)"), SQLITE_OK);
     assert_int_equal(sql(second, "SELECT * FROM t"), SQLITE_OK);
     assert_int_equal(sql(second, "DELETE FROM t"), SQLITE_BUSY);
     assert_int_equal(sql(process->db, "COMMIT"), SQLITE_OK);
     assert_int_equal(sql(second, "DELETE FROM t"), SQLITE_OK);
     sqlite3_close(second);
-    assert_int_equal(gossip_sim_finish(sim, NULL), 0);
+    assert_int_equal(gossip_sim_finish(sim, nullptr), 0);
     gossip_sim_close(sim);
 }
 
-static void test_faults_of_the_program_fail_the_run(void **state)
+static void test_faults_of_the_program_fail_the_run(void **)
 {
     struct gossip_sim *sim = begin(1, "nodes 1\nrun n1 \"CREATE TABLE t(x)\"");
     unsigned found = 0;
 
-    (void)state;
     habits.leaves_open = true;
     says(sim, gossip_sim_do(sim, "kill n1\nstart n1"), GOSSIP_ERR_STOPPED,
          "left the file node.db open");
@@ -249,7 +244,7 @@ static void test_faults_of_the_program_fail_the_run(void **state)
     sim = begin(1, "nodes 1");
     habits.result = -99;
     assert_int_equal(gossip_sim_do(sim, "at +1s"), 0);
-    says(sim, gossip_sim_finish(sim, NULL), 1, "turn() has returned -99");
+    says(sim, gossip_sim_finish(sim, nullptr), 1, "turn() has returned -99");
     gossip_sim_close(sim);
 
     for (uint64_t seed = 1; seed <= 5; seed++) { /* A kill does not hide that, nor come later. */
@@ -259,8 +254,8 @@ static void test_faults_of_the_program_fail_the_run(void **state)
         habits.result = 0;
         assert_int_equal(
             gossip_sim_do(sim, "start n1\nload 9/s for 9s\nat +9s expect events n1 >= 80"), 0);
-        if (gossip_sim_finish(sim, NULL) == 1)
-            found += strstr(gossip_sim_explain(sim), "-99") != NULL;
+        if (gossip_sim_finish(sim, nullptr) == 1)
+            found += strstr(gossip_sim_explain(sim), "-99") != nullptr;
         gossip_sim_close(sim);
     }
     assert_true(found > 0);
@@ -288,18 +283,17 @@ static void draw(uint64_t seed, uint64_t ret_numbers[2])
     sqlite3_randomness(sizeof(*ret_numbers), &ret_numbers[1]);
 }
 
-static void test_a_seed_repeats_and_leaves_sqlite_as_it_was(void **state)
+static void test_a_seed_repeats_and_leaves_sqlite_as_it_was(void **)
 {
-    const sqlite3_vfs *before = sqlite3_vfs_find(NULL);
+    const sqlite3_vfs *before = sqlite3_vfs_find(nullptr);
     uint64_t numbers[3][2];
 
-    (void)state;
     for (unsigned i = 0; i < 3; i++)
         draw(1 + i / 2, numbers[i]);
     assert_int_equal(numbers[0][0], numbers[1][0]);
     assert_int_not_equal(numbers[0][0], numbers[2][0]);
     assert_int_not_equal(numbers[0][1], numbers[1][1]);
-    assert_ptr_equal(sqlite3_vfs_find(NULL), before);
+    assert_ptr_equal(sqlite3_vfs_find(nullptr), before);
 }
 
 int main(void)
@@ -313,5 +307,5 @@ int main(void)
         cmocka_unit_test(test_faults_of_the_program_fail_the_run),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -14,7 +14,8 @@
 #include "tests/support/property.h"
 #include "transport/virtual.h"
 
-enum { CASES = 3000, DATA_MAX = 300 };
+constexpr int CASES = 3000;
+constexpr int DATA_MAX = 300;
 
 /* libsodium, and how often it has been asked. */
 static unsigned verifications;
@@ -92,12 +93,11 @@ static void hash_bytes(uint8_t ret_hash[GOSSIP_HASH_SIZE], const void *data, siz
 }
 
 /* However the pieces are cut, empty ones included, the hash is that of what they make. */
-static void test_pieces(void **state)
+static void test_pieces(void **)
 {
     struct splitmix lots = start();
     const struct gossip_crypto *crypto = standin_crypto();
 
-    (void)state;
     for (unsigned i = 0; i < CASES; i++) {
         uint8_t data[DATA_MAX];
         uint8_t key[64];
@@ -119,7 +119,7 @@ static void test_pieces(void **state)
             offset += part;
         }
         pieces[count++] = (struct gossip_piece){data + offset, size - offset};
-        pieces[count++] = (struct gossip_piece){NULL, 0};
+        pieces[count++] = (struct gossip_piece){nullptr, 0};
         hash_bytes(hash, data, size);
         crypto->hash(other, pieces, count);
         assert_memory_equal(hash, other, sizeof(hash));
@@ -130,14 +130,13 @@ static void test_pieces(void **state)
 }
 
 /* Each bit of the data and of its length changes each part of the hash. */
-static void test_hash_of_altered(void **state)
+static void test_hash_of_altered(void **)
 {
     static const size_t sizes[] = {1, 7, 8, 16, 31, 63, 64, 65, 127, 128, 129, 200};
-    uint8_t data[DATA_MAX] = {0};
+    uint8_t data[DATA_MAX] = {};
     uint8_t hash[GOSSIP_HASH_SIZE];
     uint8_t other[GOSSIP_HASH_SIZE];
 
-    (void)state;
     for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
         hash_bytes(hash, data, sizes[i]);
         for (size_t bit = 0; bit <= 8 * sizes[i]; bit++) {
@@ -164,18 +163,19 @@ static int compare_words(const void *a, const void *b)
 
 /* Hashes of what is much alike (numbers, at any place of a block) do not collide even in eight of
  * their bytes, and each of their bits is set about as often as not. */
-static void test_hash_of_similar(void **state)
+static void test_hash_of_similar(void **)
 {
-    enum { PLACES = 9, NUMBERS = 2000, COUNT = PLACES * NUMBERS };
+    constexpr int PLACES = 9;
+    constexpr int NUMBERS = 2000;
+    constexpr int COUNT = PLACES * NUMBERS;
     static const size_t places[PLACES] = {0, 8, 16, 24, 32, 40, 48, 56, 100};
     static uint64_t words[4][COUNT];
-    unsigned ones[256] = {0};
+    unsigned ones[256] = {};
     size_t count = 0;
 
-    (void)state;
     for (size_t place = 0; place < PLACES; place++) {
         for (uint64_t number = 1; number <= NUMBERS; number++) {
-            uint8_t data[128] = {0};
+            uint8_t data[128] = {};
             uint8_t hash[GOSSIP_HASH_SIZE];
 
             data[places[place]] = (uint8_t)number;
@@ -199,16 +199,15 @@ static void test_hash_of_similar(void **state)
 }
 
 /* Keys of any two sizes or bits, and no key, make hashes of their own. */
-static void test_keyed_hash(void **state)
+static void test_keyed_hash(void **)
 {
     const struct gossip_crypto *crypto = standin_crypto();
     const struct gossip_piece piece = {"gossip", 6};
-    uint8_t key[64] = {0};
+    uint8_t key[64] = {};
     uint8_t hashes[49][16];
     uint8_t plain[GOSSIP_HASH_SIZE];
     uint8_t other[16];
 
-    (void)state;
     crypto->hash(plain, &piece, 1);
     for (size_t size = 16; size <= 64; size++) {
         crypto->keyed_hash(hashes[size - 16], key, size, &piece, 1);
@@ -224,16 +223,15 @@ static void test_keyed_hash(void **state)
     }
 }
 
-static void test_keys(void **state)
+static void test_keys(void **)
 {
     struct splitmix lots = start();
     const struct gossip_crypto *crypto = standin_crypto();
-    uint8_t unfit[GOSSIP_KEY_SIZE] = {0};
-    struct pair last = {0};
+    uint8_t unfit[GOSSIP_KEY_SIZE] = {};
+    struct pair last = {};
     struct pair pair;
     uint8_t shared[32];
 
-    (void)state;
     assert_false(crypto->key_valid(unfit));
     unfit[0] = 1;
     assert_false(crypto->key_valid(unfit));
@@ -257,13 +255,12 @@ static void test_keys(void **state)
 }
 
 /* Two agree on one key, and no other two on the same. */
-static void test_agreement(void **state)
+static void test_agreement(void **)
 {
     struct splitmix lots = start();
     const struct gossip_crypto *crypto = standin_crypto();
     struct pair pairs[3];
 
-    (void)state;
     for (unsigned i = 0; i < CASES; i++) {
         uint8_t shared[4][32];
 
@@ -280,7 +277,7 @@ static void test_agreement(void **state)
 }
 
 /* Whatever bit is altered, of signature, data or key, it does not verify. */
-static void test_altered_signatures(void **state)
+static void test_altered_signatures(void **)
 {
     struct splitmix lots = start();
     const struct gossip_crypto *crypto = standin_crypto();
@@ -288,7 +285,6 @@ static void test_altered_signatures(void **state)
     uint8_t data[100];
     uint8_t signature[GOSSIP_SIGNATURE_SIZE];
 
-    (void)state;
     fill(&lots, data, sizeof(data));
     for (size_t size = 0; size < sizeof(data); size += 33) {
         struct {
@@ -312,7 +308,7 @@ static void test_altered_signatures(void **state)
 }
 
 /* What does not open is not written. */
-static void test_altered_boxes(void **state)
+static void test_altered_boxes(void **)
 {
     struct splitmix lots = start();
     const struct gossip_crypto *crypto = standin_crypto();
@@ -331,7 +327,6 @@ static void test_altered_boxes(void **state)
                  {header, sizeof(header)},
                  {cipher, sizeof(cipher)}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++)
         fill(&lots, parts[i].bytes, parts[i].size);
     fill(&lots, plain, sizeof(plain));
@@ -358,17 +353,16 @@ static void test_altered_boxes(void **state)
 }
 
 /* Of every size, also none; and what is in it does not show. */
-static void test_boxes(void **state)
+static void test_boxes(void **)
 {
     struct splitmix lots = start();
     const struct gossip_crypto *crypto = standin_crypto();
 
-    (void)state;
     for (unsigned i = 0; i < CASES; i++) {
         uint8_t key[32];
         uint8_t nonce[GOSSIP_BOX_NONCE_SIZE];
         uint8_t header[64];
-        uint8_t plain[DATA_MAX] = {0};
+        uint8_t plain[DATA_MAX] = {};
         uint8_t cipher[DATA_MAX + GOSSIP_BOX_TAG_SIZE];
         uint8_t opened[DATA_MAX];
         size_t size = i % (DATA_MAX + 1);
@@ -391,15 +385,14 @@ static void test_boxes(void **state)
 }
 
 /* A longer stream begins with the shorter one, and all numbers have their own. */
-static void test_streams(void **state)
+static void test_streams(void **)
 {
     const struct gossip_crypto *crypto = standin_crypto();
     uint8_t key[32] = {1};
     uint8_t whole[4096];
     uint8_t part[4096];
-    unsigned counts[256] = {0};
+    unsigned counts[256] = {};
 
-    (void)state;
     crypto->stream(whole, sizeof(whole), key, 7);
     for (size_t size = 0; size < 100; size++) {
         memset(part, 0x5a, sizeof(part));
@@ -433,7 +426,7 @@ static uint64_t first_word(const uint8_t *bytes)
 }
 
 /* The same with every compiler: a change of these makes another run of every recorded seed. */
-static void test_golden(void **state)
+static void test_golden(void **)
 {
     const struct gossip_crypto *crypto = standin_crypto();
     uint8_t data[200];
@@ -443,7 +436,6 @@ static void test_golden(void **state)
     struct pair pair;
     struct pair other;
 
-    (void)state;
     for (size_t i = 0; i < sizeof(data); i++)
         data[i] = (uint8_t)i;
     hash_bytes(hash, data, 0);
@@ -472,7 +464,7 @@ static void test_golden(void **state)
 
 /* Right and wrong signatures, in any order and again: as libsodium says. Data is short, so that
  * much is asked more than once. */
-static void test_remembered_signatures(void **state)
+static void test_remembered_signatures(void **)
 {
     struct splitmix lots = start();
     const struct gossip_crypto *sodium = gossip_crypto_sodium();
@@ -480,7 +472,6 @@ static void test_remembered_signatures(void **state)
     struct pair pairs[4];
     unsigned fitting = 0;
 
-    (void)state;
     remembering_crypto_forget();
     for (unsigned i = 0; i < 4; i++)
         pairs[i] = draw_pair(sodium, &lots);
@@ -513,7 +504,7 @@ static void test_remembered_signatures(void **state)
 }
 
 /* A signature that is remembered, altered in each of its bits, and in those of data and key. */
-static void test_remembered_then_altered(void **state)
+static void test_remembered_then_altered(void **)
 {
     struct splitmix lots = start();
     const struct gossip_crypto *remembering = remembering_crypto();
@@ -525,7 +516,6 @@ static void test_remembered_then_altered(void **state)
         size_t size;
     } parts[] = {{signature, sizeof(signature)}, {data, sizeof(data)}, {pair.key, 32}};
 
-    (void)state;
     fill(&lots, data, sizeof(data));
     remembering->sign(signature, data, sizeof(data), pair.secret);
     assert_true(remembering->verify(signature, data, sizeof(data), pair.key));
@@ -539,7 +529,7 @@ static void test_remembered_then_altered(void **state)
     assert_true(remembering->verify(signature, data, sizeof(data), pair.key));
 }
 
-static void test_remembered_agreements(void **state)
+static void test_remembered_agreements(void **)
 {
     struct splitmix lots = start();
     const struct gossip_crypto *sodium = gossip_crypto_sodium();
@@ -549,7 +539,6 @@ static void test_remembered_agreements(void **state)
     uint8_t expected[32];
     uint8_t shared[32];
 
-    (void)state;
     for (unsigned i = 0; i < 20; i++)
         pairs[i] = draw_pair(sodium, &lots);
     for (unsigned i = 0; i < 2 * 20 * 20; i++) {
@@ -565,7 +554,7 @@ static void test_remembered_agreements(void **state)
 }
 
 /* Each is asked once, whatever the answer, until it is forgotten. */
-static void test_asked_once(void **state)
+static void test_asked_once(void **)
 {
     struct splitmix lots = start();
     const struct gossip_crypto *remembering = remembering_crypto();
@@ -575,7 +564,6 @@ static void test_asked_once(void **state)
     uint8_t unfit[GOSSIP_KEY_SIZE] = {1};
     uint8_t shared[32];
 
-    (void)state;
     gossip_crypto_sodium()->sign(signature, "hello", 5, pair.secret);
     for (unsigned round = 1; round <= 2; round++) {
         remembering_crypto_forget();
@@ -597,7 +585,7 @@ static void test_asked_once(void **state)
 }
 
 /* What was signed here needs not be asked for, unless the key is of two halves. */
-static void test_signed_here(void **state)
+static void test_signed_here(void **)
 {
     struct splitmix lots = start();
     const struct gossip_crypto *remembering = remembering_crypto();
@@ -606,7 +594,6 @@ static void test_signed_here(void **state)
     uint8_t signature[GOSSIP_SIGNATURE_SIZE];
     uint8_t expected[GOSSIP_SIGNATURE_SIZE];
 
-    (void)state;
     remembering_crypto_forget();
     verifications = 0;
     for (unsigned i = 0; i < 2; i++) {
@@ -626,7 +613,7 @@ static void test_signed_here(void **state)
 }
 
 /* A cluster of three on a virtual network, to which all that happens is put into one number. */
-enum { NODES = 3 };
+constexpr int NODES = 3;
 
 struct member {
     struct gossip_time time;
@@ -778,34 +765,31 @@ static struct world live(const struct gossip_crypto *crypto, uint32_t corrupt_pp
 }
 
 /* All is delivered everywhere, and again the same. */
-static void test_nodes_with_standin(void **state)
+static void test_nodes_with_standin(void **)
 {
     struct world first = live(standin_crypto(), 0);
     struct world second = live(standin_crypto(), 0);
 
-    (void)state;
     assert_int_equal(first.forged, 0);
     assert_int_equal(first.trace, second.trace);
     assert_int_equal(first.sent, second.sent);
 }
 
 /* What the network alters is refused, as forged where it reaches a box. */
-static void test_nodes_refuse_altered(void **state)
+static void test_nodes_refuse_altered(void **)
 {
     struct world world = live(standin_crypto(), 100000);
 
-    (void)state;
     assert_in_range(world.forged, world.sent / 40, world.sent / 8);
 }
 
 /* Nodes cannot tell whether libsodium remembers. */
-static void test_nodes_with_remembering(void **state)
+static void test_nodes_with_remembering(void **)
 {
     struct world sodium;
     struct world remembering;
     unsigned asked;
 
-    (void)state;
     verifications = 0;
     sodium = live(gossip_crypto_sodium(), 100000);
     asked = verifications;
@@ -843,5 +827,5 @@ int main(void)
         cmocka_unit_test(test_nodes_with_remembering),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -13,7 +13,7 @@
 
 static uint64_t hash_texts(const char *first, const char *second)
 {
-    struct trace trace = {0};
+    struct trace trace = {};
 
     trace_bytes(&trace, first, strlen(first));
     trace_bytes(&trace, second, strlen(second));
@@ -22,16 +22,15 @@ static uint64_t hash_texts(const char *first, const char *second)
 
 static uint64_t hash_numbers(uint64_t first, uint64_t second)
 {
-    struct trace trace = {0};
+    struct trace trace = {};
 
     trace_number(&trace, first);
     trace_number(&trace, second);
     return trace.hash;
 }
 
-static void test_order_matters(void **state)
+static void test_order_matters(void **)
 {
-    (void)state;
     assert_true(hash_numbers(1, 2) != hash_numbers(2, 1));
     assert_true(hash_numbers(1, 2) == hash_numbers(1, 2));
     assert_true(hash_texts("a", "b") != hash_texts("b", "a"));
@@ -39,11 +38,10 @@ static void test_order_matters(void **state)
     assert_true(hash_texts("abcdefgh12345678", "") != hash_texts("12345678abcdefgh", ""));
 }
 
-static void test_boundaries_matter(void **state)
+static void test_boundaries_matter(void **)
 {
-    struct trace once = {0};
+    struct trace once = {};
 
-    (void)state;
     assert_true(hash_texts("ab", "c") != hash_texts("a", "bc"));
     assert_true(hash_texts("abc", "") != hash_texts("", "abc"));
     trace_bytes(&once, "abc", 3);
@@ -52,8 +50,8 @@ static void test_boundaries_matter(void **state)
     assert_true(hash_texts("", "") != once.hash);
     for (size_t size = 0; size < 40; size++) {
         static const uint8_t zeros[41];
-        struct trace less = {0};
-        struct trace more = {0};
+        struct trace less = {};
+        struct trace more = {};
 
         trace_bytes(&less, zeros, size);
         trace_bytes(&more, zeros, size + 1);
@@ -61,15 +59,14 @@ static void test_boundaries_matter(void **state)
     }
 }
 
-static void test_every_bit_matters(void **state)
+static void test_every_bit_matters(void **)
 {
-    uint8_t bytes[37] = {0};
-    struct trace zero = {0};
+    uint8_t bytes[37] = {};
+    struct trace zero = {};
 
-    (void)state;
     trace_bytes(&zero, bytes, sizeof(bytes));
     for (size_t bit = 0; bit < 8 * sizeof(bytes); bit++) {
-        struct trace other = {0};
+        struct trace other = {};
 
         bytes[bit / 8] ^= (uint8_t)(1 << bit % 8);
         trace_bytes(&other, bytes, sizeof(bytes));
@@ -81,11 +78,10 @@ static void test_every_bit_matters(void **state)
 }
 
 /* Seeds that have been written down stay what they were, on every machine. */
-static void test_pinned(void **state)
+static void test_pinned(void **)
 {
-    struct trace trace = {0};
+    struct trace trace = {};
 
-    (void)state;
     trace_number(&trace, 0);
     assert_true(trace.hash == UINT64_C(0xe220a8397b1dcdaf)); /* splitmix64's first from seed 0. */
     trace_number(&trace, UINT64_MAX);
@@ -107,5 +103,5 @@ int main(void)
         cmocka_unit_test(test_pinned),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -62,7 +62,7 @@ static uint64_t watch_minute(uint64_t seed, enum world_store store, enum world_c
 
 static uint64_t run_minute(uint64_t seed, enum world_store store, enum world_crypto crypto)
 {
-    return watch_minute(seed, store, crypto, (struct onlooker){0});
+    return watch_minute(seed, store, crypto, (struct onlooker){});
 }
 
 static void count_activity(void *context, const struct activity *activity)
@@ -71,11 +71,10 @@ static void count_activity(void *context, const struct activity *activity)
 }
 
 /* So --verbose changes nothing that a node sends or saves. */
-static void test_onlooker_changes_nothing(void **state)
+static void test_onlooker_changes_nothing(void **)
 {
-    unsigned counts[ACTIVITY_REFUSAL + 1] = {0};
+    unsigned counts[ACTIVITY_REFUSAL + 1] = {};
 
-    (void)state;
     assert_int_equal(
         watch_minute(1, WORLD_SQLITE, WORLD_STANDIN, (struct onlooker){count_activity, counts}),
         run_minute(1, WORLD_SQLITE, WORLD_STANDIN));
@@ -84,36 +83,32 @@ static void test_onlooker_changes_nothing(void **state)
             fail_msg("no activity of kind %d", (int)kind);
 }
 
-static void test_minute_over_memory(void **state)
+static void test_minute_over_memory(void **)
 {
-    (void)state;
     assert_int_equal(run_minute(1, WORLD_MEMORY, WORLD_STANDIN),
                      run_minute(1, WORLD_MEMORY, WORLD_STANDIN));
     assert_int_not_equal(run_minute(1, WORLD_MEMORY, WORLD_STANDIN),
                          run_minute(2, WORLD_MEMORY, WORLD_STANDIN));
 }
 
-static void test_minute_over_sqlite(void **state)
+static void test_minute_over_sqlite(void **)
 {
-    (void)state;
     assert_int_equal(run_minute(1, WORLD_SQLITE, WORLD_STANDIN),
                      run_minute(1, WORLD_SQLITE, WORLD_STANDIN));
 }
 
-static void test_minute_with_sodium(void **state)
+static void test_minute_with_sodium(void **)
 {
-    (void)state;
     run_minute(1, WORLD_SQLITE, WORLD_SODIUM);
 }
 
 /* A node that has met another finds it again by what it has stored; of one that has moved since it
  * is told again. */
-static void test_joins_once(void **state)
+static void test_joins_once(void **)
 {
     struct world_options options = {.seed = 5, .nodes = 3, .joins_once = true};
     struct world *world = world_create(&options);
 
-    (void)state;
     world_tell(world, 1, "one");
     assert_true(world_run_until(world, world_in_step, 60000));
     for (unsigned i = 0; i < 3; i++)
@@ -133,11 +128,10 @@ static void test_joins_once(void **state)
 }
 
 /* Who has sent boxes to where another was before has not met it where it is now. */
-static void test_joins_once_both_move(void **state)
+static void test_joins_once_both_move(void **)
 {
     static const struct virtual_link link = {.latency_ms = 5};
 
-    (void)state;
     for (unsigned ms = 0; ms < 40; ms++) {
         struct world_options options = {.seed = 5, .nodes = 2, .joins_once = true};
         struct world *world = world_create(&options);
@@ -158,13 +152,12 @@ static void test_joins_once_both_move(void **state)
 }
 
 /* What is sent after a quiet while is under way as long as its link says. */
-static void test_latency_after_quiet(void **state)
+static void test_latency_after_quiet(void **)
 {
     static const struct virtual_link link = {.latency_ms = 40};
     struct world_options options = {.seed = 5, .nodes = 2};
     struct world *world = world_create(&options);
 
-    (void)state;
     virtual_network_set_default(world_network(world), &link);
     assert_true(world_run_until(world, world_in_step, 60000));
     for (unsigned i = 0; i < 10; i++) {
@@ -180,12 +173,11 @@ static void test_latency_after_quiet(void **state)
 }
 
 /* Nodes that are told of nobody any more find each other after a split of hours, all the same. */
-static void test_long_split(void **state)
+static void test_long_split(void **)
 {
     struct world_options options = {.seed = 5, .nodes = 4, .joins_once = true};
     struct world *world = world_create(&options);
 
-    (void)state;
     assert_true(world_run_until(world, world_in_step, 60000));
     for (unsigned i = 0; i < 4; i++)
         world_kill(world, i, VIRTUAL_DAMAGE_NONE);
@@ -203,12 +195,11 @@ static void test_long_split(void **state)
 }
 
 /* Who is apart stays so, whatever splits and heals, until it rejoins. */
-static void test_apart(void **state)
+static void test_apart(void **)
 {
     struct world_options options = {.seed = 7, .nodes = 3};
     struct world *world = world_create(&options);
 
-    (void)state;
     assert_true(world_run_until(world, world_in_step, 60000));
     world_isolate(world, 1);
     world_tell(world, 0, "one");
@@ -237,11 +228,10 @@ static struct gossip_author author_of(struct world *world, unsigned node, unsign
 
 /* Wherever an eviction ends an author, what others write then names what still counts of it, and
  * the evicted one writes no more. */
-static void test_evictions(void **state)
+static void test_evictions(void **)
 {
-    unsigned ends[5] = {0};
+    unsigned ends[5] = {};
 
-    (void)state;
     for (uint64_t lot = 0; lot < 64; lot++) {
         struct world_options options = {.seed = 5, .nodes = 3};
         struct world *world = world_create(&options);
@@ -294,30 +284,27 @@ static uint64_t size_while_running(uint64_t checkpoint_pages)
     return size;
 }
 
-static void test_checkpoints(void **state)
+static void test_checkpoints(void **)
 {
-    (void)state;
     assert_true(size_while_running(4) > size_while_running(0) + 25 * 1000);
 }
 
-static void count_event(void *context, unsigned node, const struct gossip_event *event)
+static void count_event(void *context, unsigned node, const struct gossip_event *)
 {
     unsigned *counts = context;
 
-    (void)event;
     counts[node]++;
 }
 
 /* What else happens past a violation is seen, where that is asked for; nothing more is held against
  * it. A store that is set back then is shown from where it ends, as before. */
-static void test_goes_on(void **state)
+static void test_goes_on(void **)
 {
-    (void)state;
     for (unsigned goes_on = 0; goes_on < 2; goes_on++) {
         struct world_options options = {
             .seed = 5, .nodes = 2, .store = WORLD_SQLITE, .goes_on = goes_on == 1};
         struct world *world = world_create(&options);
-        unsigned counts[2] = {0};
+        unsigned counts[2] = {};
         uint64_t before_ms;
 
         world_set_application(world, count_event, counts);
@@ -353,7 +340,8 @@ static void test_goes_on(void **state)
     }
 }
 
-enum { WORLDS = 40, LIMIT_MS = 240000 };
+constexpr int WORLDS = 40;
+constexpr int LIMIT_MS = 240000;
 
 /* Each figure may grow by a quarter before somebody has to say that it is meant to: then the new
  * one goes here. */
@@ -373,11 +361,10 @@ static void require_usual(const char *links, const char *what, uint64_t ms, uint
                  links, what, ms, usual_ms);
 }
 
-static void test_as_soon_as_usual(void **state)
+static void test_as_soon_as_usual(void **)
 {
-    struct times times[SPREADINGS] = {0};
+    struct times times[SPREADINGS] = {};
 
-    (void)state;
     for (uint64_t seed = 1; seed <= WORLDS; seed++) {
         struct world_options options = {.seed = seed, .nodes = 2 + (unsigned)seed % 15};
         struct splitmix lots = {seed};
@@ -401,16 +388,15 @@ static void test_as_soon_as_usual(void **state)
     }
 }
 
-static void test_times(void **state)
+static void test_times(void **)
 {
-    struct times times = {0};
-    struct times sum = {0};
+    struct times times = {};
+    struct times sum = {};
 
-    (void)state;
     assert_int_equal(times_within(&times, 500), 0);
     for (size_t slot = 0; slot + 1 < TIMES_SLOTS; slot++) {
         uint64_t ms = times_slot_ms(slot);
-        struct times one = {0};
+        struct times one = {};
 
         assert_true(ms < times_slot_ms(slot + 1));
         assert_true(times_slot_ms(slot + 1) - ms <= 1 + ms / TIMES_PARTS);
@@ -431,7 +417,7 @@ static void test_times(void **state)
 }
 
 /* n2 writes without end. The world stops at either budget, with or without a checker. */
-static void test_budget(void **state)
+static void test_budget(void **)
 {
     static const struct {
         struct world_budget budget;
@@ -439,10 +425,9 @@ static void test_budget(void **state)
     } cases[] = {
         {{.steps = 300}, "over its budget of 300 steps; n2 has the most"},
         {{.datagrams = 300}, "over its budget of 300 datagrams; n2 has the most"},
-        {{0}, ""},
+        {{}, ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < 2 * sizeof(cases) / sizeof(cases[0]); i++) {
         struct world *world = world_create(&(struct world_options){
             .seed = 1, .nodes = 3, .unchecked = i % 2 == 1, .budget = cases[i / 2].budget});
@@ -463,14 +448,13 @@ static void test_budget(void **state)
 }
 
 /* What a campaign does without a script: a guest behind a NAT finds its hub by name. */
-static void test_operators(void **state)
+static void test_operators(void **)
 {
     struct world *world = world_create(&(struct world_options){
         .seed = 1, .nodes = 1, .nodes_max = 2, .store = WORLD_SQLITE, .unconnected = true});
     unsigned guest = world_add_stopped(world);
-    struct text reason = {0};
+    struct text reason = {};
 
-    (void)state;
     world_configure(world, guest, "unheard-after = 1min\n");
     world_set_nat(world, guest, 30000);
     assert_int_equal(world_invite(world, guest, 0, 0), GOSSIP_OK);
@@ -522,5 +506,5 @@ int main(void)
         cmocka_unit_test(test_as_soon_as_usual),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -11,7 +11,7 @@ static bool choose_rule(const char *name)
     static const char *const names[] = {"", MUSEUM_RULES(NAME_OF)};
 
     for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
-        if (strcmp(names[i], name == NULL ? "" : name) == 0) {
+        if (strcmp(names[i], name == nullptr ? "" : name) == 0) {
             museum_lacking = (enum museum_rule)i;
             return true;
         }
@@ -31,7 +31,7 @@ bool museum_choose(int *argc, char **argv)
         for (int i = 1; i <= *argc; i++) /* The NULL at the end too. */
             argv[i] = argv[i + 2];
     }
-    exhibit = name == NULL ? MUSEUM_NONE : museum_find(name);
+    exhibit = name == nullptr ? MUSEUM_NONE : museum_find(name);
     if (exhibit == MUSEUM_EXHIBITS) {
         fprintf(stderr, "gossip-museum: there is no exhibit of that name; there are:\n");
         for (enum museum_exhibit i = MUSEUM_NONE; i < MUSEUM_EXHIBITS; i++)

@@ -2,12 +2,10 @@
 
 #include "gossip/membership.h"
 
-enum {
-    SECOND_MS = 1000,
-    MEET_MS = 10 * SECOND_MS, /* By then all nodes know each other. */
-    NODES_MIN = 3,
-    NODES_MAX = 5,
-};
+constexpr int SECOND_MS = 1000;
+constexpr int MEET_MS = 10 * SECOND_MS; /* By then all nodes know each other. */
+constexpr int NODES_MIN = 3;
+constexpr int NODES_MAX = 5;
 
 void plan_draw_usual(struct plan *plan, uint64_t seed)
 {

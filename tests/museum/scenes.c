@@ -14,13 +14,11 @@
 #include "gossip/library/service.h"
 #include "gossip/base/splitmix.h"
 
-enum {
-    SECOND_MS = 1000,
-    MEET_MS = 10 * SECOND_MS, /* By then all nodes know each other. */
-    ALONE_MS = 2 * GOSSIP_ALONE_AFTER_MS,
-    AGREE_MS = 240 * SECOND_MS, /* As in campaigns. */
-    DISAGREEMENT_MAX = 4096,
-};
+constexpr int SECOND_MS = 1000;
+constexpr int MEET_MS = 10 * SECOND_MS; /* By then all nodes know each other. */
+constexpr int ALONE_MS = 2 * GOSSIP_ALONE_AFTER_MS;
+constexpr int AGREE_MS = 240 * SECOND_MS; /* As in campaigns. */
+constexpr int DISAGREEMENT_MAX = 4096;
 
 struct scene {
     struct world *world;
@@ -39,7 +37,7 @@ static void begin(struct scene *scene, uint64_t seed, unsigned nodes_min, bool i
                   world_narrator *narrator)
 {
     struct world_options options = {.store = WORLD_SQLITE, .period_ms = SECOND_MS};
-    struct virtual_link link = {0};
+    struct virtual_link link = {};
 
     *scene = (struct scene){.lots = {seed}};
     scene->nodes = (unsigned)between(scene, nodes_min, nodes_min + 2);
@@ -50,7 +48,7 @@ static void begin(struct scene *scene, uint64_t seed, unsigned nodes_min, bool i
     link.latency_ms = (uint32_t)between(scene, 1, 20);
     link.jitter_ms = (uint32_t)between(scene, 0, 30);
     scene->world = world_create(&options);
-    world_set_narrator(scene->world, narrator, NULL);
+    world_set_narrator(scene->world, narrator, nullptr);
     virtual_network_set_default(world_network(scene->world), &link);
     for (unsigned i = 0; i < scene->nodes && !is_stopped; i++)
         world_start(scene->world, i);
@@ -324,7 +322,7 @@ static void act_eviction(struct scene *scene, uint64_t kept)
     struct gossip_cluster *cluster = scene->world->cluster;
     struct gossip *witness = world_gossip(scene->world, 3);
     const struct history *history = checker_history(world_checker(scene->world));
-    struct gossip_author author = {0};
+    struct gossip_author author = {};
     struct eviction_last last = {.seq = kept};
     struct eviction eviction;
     uint32_t number = 0;
@@ -338,7 +336,7 @@ static void act_eviction(struct scene *scene, uint64_t kept)
         last.hash,
         history->events[history_find(history, history_find_author(history, author.id), kept)].hash,
         GOSSIP_HASH_SIZE);
-    eviction_make(standin_crypto(), &(struct signer){cluster->key, NULL, cluster->secret},
+    eviction_make(standin_crypto(), &(struct signer){cluster->key, nullptr, cluster->secret},
                   identity->key, &last, 1, &eviction);
     world_stop(scene->world, 0);
     scene->is_first_gone = true;
@@ -383,13 +381,13 @@ void scene_lying_shop(uint64_t seed, world_narrator *narrator, struct campaign_r
     struct scene scene = {.world = world_create(&(struct world_options){
                               .seed = seed, .nodes = 2, .keys = 6, .rogue = &rogue_ops})};
 
-    world_set_narrator(scene.world, narrator, NULL);
+    world_set_narrator(scene.world, narrator, nullptr);
     rogue_limit(scene.world, &(struct write_limit){true, "k1"});
     world_go_wrong(scene.world,
                    &(struct world_wrongs){.kinds = 1U << WRONG_EVENTS | 1U << WRONG_FLOORS,
                                           .every_ms = 500,
                                           .events_max = 128});
     world_run(scene.world, 3 * MEET_MS);
-    world_go_wrong(scene.world, &(struct world_wrongs){0});
+    world_go_wrong(scene.world, &(struct world_wrongs){});
     end(&scene, ret_result);
 }

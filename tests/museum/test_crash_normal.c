@@ -39,11 +39,10 @@ static unsigned crashes_that_lose(enum museum_exhibit mistake)
     return losing;
 }
 
-static void test_normal_loses(void **state)
+static void test_normal_loses(void **)
 {
     unsigned losing;
 
-    (void)state;
     crash_prepare();
     assert_int_equal(crashes_that_lose(MUSEUM_NONE), 0);
     losing = crashes_that_lose(MUSEUM_SYNC_NORMAL);
@@ -56,5 +55,5 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_normal_loses)};
 
-    return cmocka_run_group_tests_name("crashes with NORMAL", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("crashes with NORMAL", tests, nullptr, nullptr);
 }

@@ -21,10 +21,8 @@
 #include "tests/museum/plans.h"
 #include "tests/museum/scenes.h"
 
-enum {
-    SEEDS = 200,    /* Within so many campaigns each mistake is found ... */
-    SEEDS_MIN = 20, /* ... and in so many, at least, never called by another name. */
-};
+constexpr int SEEDS = 200;    /* Within so many campaigns each mistake is found ... */
+constexpr int SEEDS_MIN = 20; /* ... and in so many, at least, never called by another name. */
 
 struct exhibit {
     enum museum_exhibit mistake;
@@ -35,35 +33,35 @@ struct exhibit {
 };
 
 static struct exhibit exhibits[] = {
-    {MUSEUM_SEND_EARLY, INVARIANT_DURABLE, plan_draw_usual, NULL, 0},
-    {MUSEUM_MERGE_DIGEST, INVARIANT_DURABLE, plan_draw_usual, NULL, 0},
-    {MUSEUM_CLOCK_APART, INVARIANT_DURABLE, plan_draw_usual, NULL, 0},
-    {MUSEUM_REUSE_COUNTER, INVARIANT_NO_REUSE, plan_draw_usual, NULL, 0},
-    {MUSEUM_DELIVER_EARLY, INVARIANT_CLOSED, plan_draw_usual, NULL, 0},
-    {MUSEUM_TICK_ON_MERGE, INVARIANT_CAUSAL, plan_draw_usual, NULL, 0},
-    {MUSEUM_RESERIALISE, INVARIANT_BYTES, plan_draw_empty, NULL, 0},
-    {MUSEUM_GO_ON, INVARIANT_DURABLE, plan_draw_usual, NULL, 0},
-    {MUSEUM_SYNC_NORMAL, INVARIANT_DURABLE, plan_draw_usual, NULL, 0},
-    {MUSEUM_UNBOUNDED_HOLD, INVARIANT_BOUNDS, plan_draw_flood, NULL, 0},
-    {MUSEUM_IGNORE_SIDE, INVARIANT_NO_REUSE, NULL, scene_side_file, 0},
-    {MUSEUM_EPOCH_OF_TIME, INVARIANT_NO_REUSE, NULL, scene_dead_battery, 0},
-    {MUSEUM_NO_HEADS, INVARIANT_AGREEMENT, NULL, scene_even_fork, 0},
-    {MUSEUM_OLD_EPOCH, INVARIANT_NO_REUSE, NULL, scene_copied_back, 0},
-    {MUSEUM_STAND_STILL, INVARIANT_AGREEMENT, NULL, scene_uneven_fork, 0},
-    {MUSEUM_FIRST_COMES, INVARIANT_ORDER, NULL, scene_later_records, 0},
-    {MUSEUM_ALL_IS_WELL, INVARIANT_HEALTH, plan_draw_nights, NULL, 0},
-    {MUSEUM_CRY_WOLF, INVARIANT_HEALTH, plan_draw_usual, NULL, 0},
-    {MUSEUM_NEVER_TOLD, INVARIANT_RETURN, plan_draw_undone_leaving, NULL, 0},
-    {MUSEUM_READY_EARLY, INVARIANT_READY, plan_draw_late_start, NULL, 0},
-    {MUSEUM_DEAF_JUDGE, INVARIANT_LIVING, plan_draw_lonely_server, NULL, 0},
-    {MUSEUM_ASK_AGAIN, INVARIANT_TRAFFIC, plan_draw_pruned_fork, NULL, 0},
-    {MUSEUM_TRUST_WRITER, INVARIANT_LIMITS, NULL, scene_lying_shop, 0},
-    {MUSEUM_ANY_FLOOR, INVARIANT_LIMITS, NULL, scene_lying_shop, 0},
+    {MUSEUM_SEND_EARLY, INVARIANT_DURABLE, plan_draw_usual, nullptr, 0},
+    {MUSEUM_MERGE_DIGEST, INVARIANT_DURABLE, plan_draw_usual, nullptr, 0},
+    {MUSEUM_CLOCK_APART, INVARIANT_DURABLE, plan_draw_usual, nullptr, 0},
+    {MUSEUM_REUSE_COUNTER, INVARIANT_NO_REUSE, plan_draw_usual, nullptr, 0},
+    {MUSEUM_DELIVER_EARLY, INVARIANT_CLOSED, plan_draw_usual, nullptr, 0},
+    {MUSEUM_TICK_ON_MERGE, INVARIANT_CAUSAL, plan_draw_usual, nullptr, 0},
+    {MUSEUM_RESERIALISE, INVARIANT_BYTES, plan_draw_empty, nullptr, 0},
+    {MUSEUM_GO_ON, INVARIANT_DURABLE, plan_draw_usual, nullptr, 0},
+    {MUSEUM_SYNC_NORMAL, INVARIANT_DURABLE, plan_draw_usual, nullptr, 0},
+    {MUSEUM_UNBOUNDED_HOLD, INVARIANT_BOUNDS, plan_draw_flood, nullptr, 0},
+    {MUSEUM_IGNORE_SIDE, INVARIANT_NO_REUSE, nullptr, scene_side_file, 0},
+    {MUSEUM_EPOCH_OF_TIME, INVARIANT_NO_REUSE, nullptr, scene_dead_battery, 0},
+    {MUSEUM_NO_HEADS, INVARIANT_AGREEMENT, nullptr, scene_even_fork, 0},
+    {MUSEUM_OLD_EPOCH, INVARIANT_NO_REUSE, nullptr, scene_copied_back, 0},
+    {MUSEUM_STAND_STILL, INVARIANT_AGREEMENT, nullptr, scene_uneven_fork, 0},
+    {MUSEUM_FIRST_COMES, INVARIANT_ORDER, nullptr, scene_later_records, 0},
+    {MUSEUM_ALL_IS_WELL, INVARIANT_HEALTH, plan_draw_nights, nullptr, 0},
+    {MUSEUM_CRY_WOLF, INVARIANT_HEALTH, plan_draw_usual, nullptr, 0},
+    {MUSEUM_NEVER_TOLD, INVARIANT_RETURN, plan_draw_undone_leaving, nullptr, 0},
+    {MUSEUM_READY_EARLY, INVARIANT_READY, plan_draw_late_start, nullptr, 0},
+    {MUSEUM_DEAF_JUDGE, INVARIANT_LIVING, plan_draw_lonely_server, nullptr, 0},
+    {MUSEUM_ASK_AGAIN, INVARIANT_TRAFFIC, plan_draw_pruned_fork, nullptr, 0},
+    {MUSEUM_TRUST_WRITER, INVARIANT_LIMITS, nullptr, scene_lying_shop, 0},
+    {MUSEUM_ANY_FLOOR, INVARIANT_LIMITS, nullptr, scene_lying_shop, 0},
 };
 
-enum { EXHIBITS = sizeof(exhibits) / sizeof(exhibits[0]) };
+constexpr int EXHIBITS = sizeof(exhibits) / sizeof(exhibits[0]);
 
-_Static_assert(EXHIBITS == MUSEUM_REVIVE - 1, "museum_lab.py shows the later ones by scripts.");
+static_assert(EXHIBITS == MUSEUM_REVIVE - 1, "museum_lab.py shows the later ones by scripts.");
 
 static const char *page_path;
 
@@ -74,11 +72,11 @@ static void run(const struct exhibit *exhibit, enum museum_exhibit mistake, uint
     struct plan plan;
 
     museum_exhibit = mistake;
-    if (exhibit->draw == NULL) {
+    if (exhibit->draw == nullptr) {
         exhibit->scene(seed, narrator, ret_result);
     } else {
         exhibit->draw(&plan, seed);
-        campaign_run(&plan, narrator, NULL, ret_result);
+        campaign_run(&plan, narrator, nullptr, ret_result);
         plan_clear(&plan);
     }
     museum_exhibit = MUSEUM_NONE;
@@ -103,7 +101,7 @@ static void test_mistake_is_named(void **state)
     for (; seed <= SEEDS_MIN || (seed <= SEEDS && exhibit->found == 0); seed++) {
         struct campaign_result result;
 
-        run(exhibit, exhibit->mistake, seed, NULL, &result);
+        run(exhibit, exhibit->mistake, seed, nullptr, &result);
         if (result.violation.invariant == INVARIANT_NONE)
             continue;
         times++;
@@ -125,9 +123,8 @@ static bool are_shown_alike(const struct exhibit *exhibit, const struct exhibit 
 }
 
 /* What caught them was the mistakes, not the campaigns and scenes. */
-static void test_intact_node_passes(void **state)
+static void test_intact_node_passes(void **)
 {
-    (void)state;
     for (size_t i = 0; i < EXHIBITS; i++) {
         uint64_t last = SEEDS_MIN;
         bool is_first = true;
@@ -142,7 +139,7 @@ static void test_intact_node_passes(void **state)
         for (uint64_t seed = 1; is_first && seed <= last; seed++) {
             struct campaign_result result;
 
-            run(&exhibits[i], MUSEUM_NONE, seed, NULL, &result);
+            run(&exhibits[i], MUSEUM_NONE, seed, nullptr, &result);
             if (result.violation.invariant != INVARIANT_NONE) {
                 print_violation("the intact node", seed, &result.violation);
                 fail_msg("see it with --exhibit %s %" PRIu64 " intact",
@@ -167,24 +164,24 @@ static char *read_page(void)
 }
 
 /* The page lists every exhibit, and the seed that it names does show it. */
-static void test_page_is_true(void **state)
+static void test_page_is_true(void **)
 {
     char *page = read_page();
     unsigned wrong = 0;
 
-    (void)state;
     for (size_t i = 0; i < EXHIBITS; i++) {
         const struct exhibit *exhibit = &exhibits[i];
         const char *name = museum_name(exhibit->mistake);
-        struct campaign_result result = {0};
+        struct campaign_result result = {};
         char row[128];
         const char *found;
 
         snprintf(row, sizeof(row), "\n- `%s` (%s %s, seed ", name,
                  invariant_letter(exhibit->invariant), invariant_name(exhibit->invariant));
         found = strstr(page, row);
-        if (found != NULL)
-            run(exhibit, exhibit->mistake, strtoull(found + strlen(row), NULL, 10), NULL, &result);
+        if (found != nullptr)
+            run(exhibit, exhibit->mistake, strtoull(found + strlen(row), nullptr, 10), nullptr,
+                &result);
         if (result.violation.invariant == exhibit->invariant)
             continue;
         printf("%s has to have the line%s%" PRIu64 "): ...\n", page_path, row, exhibit->found);
@@ -194,9 +191,8 @@ static void test_page_is_true(void **state)
     assert_int_equal(wrong, 0);
 }
 
-static void narrate(void *context, uint64_t time_ms, const char *line)
+static void narrate(void *, uint64_t time_ms, const char *line)
 {
-    (void)context;
     printf("%8" PRIu64 ".%03u  %s\n", time_ms / 1000, (unsigned)(time_ms % 1000), line);
 }
 
@@ -222,7 +218,7 @@ int main(int argc, char **argv)
     struct CMUnitTest tests[EXHIBITS + 2];
 
     if (argc >= 4 && strcmp(argv[1], "--exhibit") == 0)
-        return tell(argv[2], strtoull(argv[3], NULL, 10), argc > 4);
+        return tell(argv[2], strtoull(argv[3], nullptr, 10), argc > 4);
     if (argc != 2) {
         fprintf(stderr, "usage: %s PAGE | --exhibit NAME SEED [intact]\n", argv[0]);
         return 2;
@@ -234,5 +230,5 @@ int main(int argc, char **argv)
                                        .initial_state = &exhibits[i]};
     tests[EXHIBITS] = (struct CMUnitTest)cmocka_unit_test(test_intact_node_passes);
     tests[EXHIBITS + 1] = (struct CMUnitTest)cmocka_unit_test(test_page_is_true);
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

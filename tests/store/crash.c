@@ -12,13 +12,11 @@
 #include "gossip/base/splitmix.h"
 #include "store/sqlite/sqlite.h"
 
-enum {
-    RECORDS_MAX = 48,
-    AUTHORS = 4,
+constexpr int RECORDS_MAX = 48;
+constexpr int AUTHORS = 4;
 
-    /* The usual 1,000 pages would need thousands of operations to get to. */
-    CHECKPOINT_PAGES = 24,
-};
+/* The usual 1,000 pages would need thousands of operations to get to. */
+constexpr int CHECKPOINT_PAGES = 24;
 
 /* Saves before which the store is closed and opened again, and its end. */
 static const unsigned sessions[] = {8, 14, CRASH_SAVES};
@@ -147,7 +145,7 @@ static void write_save(unsigned number, struct save *save, struct splitmix *lots
                 continue;
             record = add(save, GOSSIP_RECORD_EVENT);
             *record = save[-1].records[i];
-            if (record->as.event.seal == NULL)
+            if (record->as.event.seal == nullptr)
                 record->as.event.seal = fresh(lots, GOSSIP_SIGNATURE_SIZE);
         }
         add_event(save, lots, 0, 900);
@@ -177,8 +175,8 @@ static void put_number(struct dump *dump, uint64_t number)
 
 static void put_bytes(struct dump *dump, const void *bytes, size_t size)
 {
-    put_number(dump, bytes == NULL ? UINT64_MAX : size);
-    put(dump, bytes, bytes == NULL ? 0 : size);
+    put_number(dump, bytes == nullptr ? UINT64_MAX : size);
+    put(dump, bytes, bytes == nullptr ? 0 : size);
 }
 
 static void put_event(struct dump *dump, const struct gossip_event_record *event)
@@ -291,7 +289,7 @@ void crash_begin(struct crash_run *run, const char *story, uint64_t seed)
 void crash_end(struct crash_run *run)
 {
     virtual_disk_destroy(run->disk);
-    run->disk = NULL;
+    run->disk = nullptr;
 }
 
 static bool is_same(const struct dump *a, const struct dump *b)
@@ -403,7 +401,7 @@ static int save(struct crash_run *run, struct gossip_store *store)
 
 int crash_live(struct crash_run *run, unsigned saves, bool is_killed)
 {
-    struct gossip_store *store = NULL;
+    struct gossip_store *store = nullptr;
     unsigned session = 0;
     int error = open_store(run, &store);
 
@@ -412,7 +410,7 @@ int crash_live(struct crash_run *run, unsigned saves, bool is_killed)
     for (unsigned i = 0; i < saves && error == GOSSIP_OK && run->acked < CRASH_SAVES; i++) {
         if (run->acked == sessions[session]) {
             store->ops->close(store);
-            store = NULL;
+            store = nullptr;
             session++;
             error = open_store(run, &store);
         }
@@ -421,7 +419,7 @@ int crash_live(struct crash_run *run, unsigned saves, bool is_killed)
     }
     if (is_killed)
         virtual_disk_crash(run->disk);
-    if (store != NULL)
+    if (store != nullptr)
         store->ops->close(store);
     return error;
 }

@@ -7,9 +7,7 @@
 
 #include "store/virtual/virtual_disk.h"
 
-enum {
-    CRASH_SAVES = 20, /* In the script. */
-};
+constexpr int CRASH_SAVES = 20; /* In the script. */
 
 /* Makes the script and what a store must hold after each of its saves. */
 void crash_prepare(void);

@@ -6,7 +6,6 @@
 #define TESTS_CRASH_SHARE_H
 
 #include <assert.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,7 +14,7 @@
 static inline unsigned crash_draws(void)
 {
     const char *text = getenv("GOSSIP_CRASH_DRAWS");
-    unsigned long number = text == NULL ? 1 : strtoul(text, NULL, 10);
+    unsigned long number = text == nullptr ? 1 : strtoul(text, nullptr, 10);
 
     assert(number >= 1 && number <= 1000000);
     return (unsigned)number;
@@ -24,7 +23,7 @@ static inline unsigned crash_draws(void)
 /* GOSSIP_CRASH_ALL: nothing is left out for being much like its neighbours. */
 static inline bool crash_all(void)
 {
-    return getenv("GOSSIP_CRASH_ALL") != NULL;
+    return getenv("GOSSIP_CRASH_ALL") != nullptr;
 }
 
 /* GOSSIP_CRASH_PART=i/n: whether the operation is in the i-th of n parts, from 0. */
@@ -35,7 +34,7 @@ static inline bool crash_is_ours(uint64_t at)
     unsigned parts;
     int read;
 
-    if (text == NULL)
+    if (text == nullptr)
         return true;
     read = sscanf(text, "%u/%u", &part, &parts);
     assert(read == 2 && part < parts);

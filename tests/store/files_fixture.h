@@ -25,7 +25,10 @@
 #include "store/virtual/virtual_disk.h"
 #include "tests/support/scratch.h"
 
-enum { KIB = 1024, LIMIT = 4096 * KIB, BODY = 16 * KIB, USER = 54025 };
+constexpr int KIB = 1024;
+constexpr int LIMIT = 4096 * KIB;
+constexpr int BODY = 16 * KIB;
+constexpr int USER = 54025;
 
 static char place[64];
 static struct virtual_disk *disk;
@@ -46,27 +49,21 @@ int __wrap_fsync(int descriptor)
     return -1;
 }
 
-static inline int remove_one(const char *path, const struct stat *status, int kind,
-                             struct FTW *walk)
+static inline int remove_one(const char *path, const struct stat *, int, struct FTW *)
 {
-    (void)status;
-    (void)kind;
-    (void)walk;
     return remove(path);
 }
 
-static inline int enter(void **state)
+static inline int enter(void **)
 {
-    (void)state;
     disk = virtual_disk_create(1);
-    store = NULL;
+    store = nullptr;
     saved = 0;
     return !scratch_directory("guards", place, sizeof(place)) || chdir(place) < 0;
 }
 
-static inline int leave(void **state)
+static inline int leave(void **)
 {
-    (void)state;
     gossip_store_close(store);
     virtual_disk_destroy(disk);
     return chdir("/") < 0 || nftw(place, remove_one, 8, FTW_DEPTH | FTW_PHYS) < 0;
@@ -84,9 +81,8 @@ static inline int save_event(size_t size)
     return error;
 }
 
-static inline int count_entry(void *context, const struct gossip_entry *entry)
+static inline int count_entry(void *context, const struct gossip_entry *)
 {
-    (void)entry;
     ++*(unsigned *)context;
     return 0;
 }

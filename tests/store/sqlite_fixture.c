@@ -45,7 +45,7 @@ void remove_files(const struct place *place)
     struct dirent *entry;
 
     assert_non_null(directory);
-    while ((entry = readdir(directory)) != NULL) {
+    while ((entry = readdir(directory)) != nullptr) {
         char path[512];
 
         snprintf(path, sizeof(path), "%s/%s", place->directory, entry->d_name);
@@ -86,7 +86,7 @@ int try_open(struct place *place, enum gossip_sqlite_mode mode, struct gossip_st
 
 struct gossip_store *open_store(struct place *place, enum gossip_sqlite_mode mode)
 {
-    struct gossip_store *store = NULL;
+    struct gossip_store *store = nullptr;
     int error = try_open(place, mode, &store);
 
     if (error < 0)
@@ -141,7 +141,7 @@ int tally_visit(void *context, const struct gossip_record *record)
 
 uint64_t count_events(struct gossip_store *store)
 {
-    struct tally tally = {0};
+    struct tally tally = {};
 
     assert_int_equal(store->ops->load(store, tally_visit, &tally), 0);
     assert_int_equal(store->ops->follow(store, 0, tally_visit, &tally), 0);
@@ -152,12 +152,12 @@ uint64_t count_events(struct gossip_store *store)
 void run_sql(const char *path, const char *sql)
 {
     sqlite3 *db;
-    char *message = NULL;
+    char *message = nullptr;
 
     assert_int_equal(sqlite3_open_v2(path, &db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE, "unix"),
                      SQLITE_OK);
-    sqlite3_db_config(db, SQLITE_DBCONFIG_DEFENSIVE, 0, NULL);
-    if (sqlite3_exec(db, sql, NULL, NULL, &message) != SQLITE_OK)
+    sqlite3_db_config(db, SQLITE_DBCONFIG_DEFENSIVE, 0, nullptr);
+    if (sqlite3_exec(db, sql, nullptr, nullptr, &message) != SQLITE_OK)
         fail_msg("%s: %s", sql, message);
     sqlite3_close(db);
 }
@@ -169,10 +169,10 @@ void assert_sql(const char *path, const char *sql, const char *expected)
     const char *found;
 
     assert_int_equal(sqlite3_open_v2(path, &db, SQLITE_OPEN_READWRITE, "unix"), SQLITE_OK);
-    assert_int_equal(sqlite3_prepare_v2(db, sql, -1, &statement, NULL), SQLITE_OK);
+    assert_int_equal(sqlite3_prepare_v2(db, sql, -1, &statement, nullptr), SQLITE_OK);
     assert_int_equal(sqlite3_step(statement), SQLITE_ROW);
     found = (const char *)sqlite3_column_text(statement, 0);
-    assert_string_equal(found == NULL ? "NULL" : found, expected);
+    assert_string_equal(found == nullptr ? "NULL" : found, expected);
     sqlite3_finalize(statement);
     sqlite3_close(db);
 }
@@ -182,7 +182,7 @@ int in_child(int work(struct place *place), struct place *place)
     pid_t child;
     int status;
 
-    fflush(NULL);
+    fflush(nullptr);
     child = fork();
     assert_true(child >= 0);
     if (child == 0)
@@ -202,9 +202,8 @@ int die_with_store(struct place *place)
     return 1;
 }
 
-int add_visit(void *context, const struct gossip_record *record)
+int add_visit(void *context, const struct gossip_record *)
 {
-    (void)record;
     (*(uint64_t *)context)++;
     return 0;
 }

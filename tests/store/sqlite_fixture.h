@@ -14,7 +14,7 @@
 #define TEST(function) cmocka_unit_test_setup_teardown(function, setup, teardown)
 
 /* The exit code of a child that lacks a right which its test needs. */
-enum { CANNOT_RUN = 200 };
+constexpr int CANNOT_RUN = 200;
 
 struct place {
     char directory[64];

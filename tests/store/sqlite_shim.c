@@ -162,14 +162,13 @@ static const sqlite3_io_methods shim_methods = {
     .xDeviceCharacteristics = shim_characteristics,
 };
 
-static int shim_open(sqlite3_vfs *vfs, sqlite3_filename name, sqlite3_file *file, int flags,
+static int shim_open(sqlite3_vfs *, sqlite3_filename name, sqlite3_file *file, int flags,
                      int *ret_flags)
 {
     struct shim_file *shim = (struct shim_file *)file;
     int code;
 
-    (void)vfs;
-    shim->base.pMethods = NULL;
+    shim->base.pMethods = nullptr;
     shim->real = (sqlite3_file *)(shim + 1);
     shim->is_database = (flags & SQLITE_OPEN_MAIN_DB) != 0;
     code = disk.real->xOpen(disk.real, name, shim->real, flags, ret_flags);
@@ -178,11 +177,10 @@ static int shim_open(sqlite3_vfs *vfs, sqlite3_filename name, sqlite3_file *file
     return code;
 }
 
-static int shim_delete(sqlite3_vfs *vfs, const char *name, int sync)
+static int shim_delete(sqlite3_vfs *, const char *name, int sync)
 {
     int code = strike(REMOVE);
 
-    (void)vfs;
     return code != SQLITE_OK ? code : disk.real->xDelete(disk.real, name, sync);
 }
 
@@ -200,12 +198,12 @@ static bool memory_fails(int size)
 
 static void *shim_malloc(int size)
 {
-    return memory_fails(size) ? NULL : memory.real.xMalloc(size);
+    return memory_fails(size) ? nullptr : memory.real.xMalloc(size);
 }
 
 static void *shim_realloc(void *old, int size)
 {
-    return memory_fails(size) ? NULL : memory.real.xRealloc(old, size);
+    return memory_fails(size) ? nullptr : memory.real.xRealloc(old, size);
 }
 
 void limit_memory(unsigned fail_at, bool sticky)
@@ -229,7 +227,7 @@ void install_faults(void)
     assert_int_equal(sqlite3_config(SQLITE_CONFIG_MALLOC, &methods), SQLITE_OK);
     assert_int_equal(sqlite3_config(SQLITE_CONFIG_LOOKASIDE, 0, 0), SQLITE_OK);
     assert_int_equal(sqlite3_initialize(), SQLITE_OK);
-    disk.real = sqlite3_vfs_find(NULL);
+    disk.real = sqlite3_vfs_find(nullptr);
     shim = *disk.real;
     shim.zName = "shim";
     shim.szOsFile = (int)sizeof(struct shim_file) + disk.real->szOsFile;

@@ -5,7 +5,6 @@
 #define TESTS_SQLITE_SHIM_H
 
 #include <sqlite3.h>
-#include <stdbool.h>
 
 enum operation {
     WRITE = 1,

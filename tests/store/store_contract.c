@@ -37,9 +37,9 @@ static int teardown(void **state)
 {
     struct fixture *fixture = *state;
 
-    if (fixture->store != NULL)
+    if (fixture->store != nullptr)
         fixture->store->ops->close(fixture->store);
-    if (fixture->factory->discard != NULL)
+    if (fixture->factory->discard != nullptr)
         fixture->factory->discard(fixture->factory->context);
     free(fixture);
     return 0;
@@ -173,7 +173,7 @@ static const char *digest(char text[64], const uint8_t *bytes, size_t size)
 {
     static const uint8_t key[GOSSIP_SHORT_KEY_SIZE];
 
-    if (bytes == NULL)
+    if (bytes == nullptr)
         snprintf(text, 64, "none");
     else
         snprintf(text, 64, "%zu:%016" PRIx64, size, gossip_short_hash(key, bytes, size));
@@ -188,7 +188,7 @@ static void add_record(struct dump *dump, const struct gossip_record *record)
     case GOSSIP_RECORD_META: {
         const struct gossip_meta_record *meta = &record->as.meta;
 
-        if (meta->bytes == NULL)
+        if (meta->bytes == nullptr)
             add_line(dump, "0 meta %s number %" PRIu64, meta->name, meta->number);
         else
             add_line(dump, "0 meta %s bytes %s", meta->name,
@@ -229,7 +229,7 @@ static void add_record(struct dump *dump, const struct gossip_record *record)
                  "5 event %020" PRIu64 " author %" PRIu32 " seq %" PRIu64
                  " hash %s body %s seal %s context %s",
                  e->delivery, e->author, e->seq, digest(text[0], e->hash, sizeof(e->hash)),
-                 digest(text[1], e->body == NULL ? zeroes : e->body, e->body_size),
+                 digest(text[1], e->body == nullptr ? zeroes : e->body, e->body_size),
                  digest(text[2], e->seal, GOSSIP_SIGNATURE_SIZE),
                  digest(text[3], e->context, e->context_size));
         break;
@@ -306,7 +306,7 @@ static bool can(const struct gossip_store *store, unsigned ability)
 
 static char *dump_of_store(struct gossip_store *store)
 {
-    struct dump dump = {0};
+    struct dump dump = {};
 
     assert_int_equal(store->ops->load(store, dump_visit, &dump), 0);
     for (size_t i = 0; i < dump.count; i++)
@@ -319,7 +319,7 @@ static char *dump_of_store(struct gossip_store *store)
 static char *dump_of_records(const struct gossip_store *store, const struct gossip_record *records,
                              size_t count)
 {
-    struct dump dump = {0};
+    struct dump dump = {};
 
     for (size_t i = 0; i < count; i++)
         if (records[i].kind != GOSSIP_RECORD_EVENT || can(store, GOSSIP_STORE_EVENTS))
@@ -370,10 +370,8 @@ static const uint8_t ipv4[16] = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff, 192, 
 static const uint8_t seal_a[GOSSIP_SIGNATURE_SIZE] = {0xaa, 1};
 static const uint8_t seal_b[GOSSIP_SIGNATURE_SIZE] = {0xbb, 2};
 
-static int never(void *context, const struct gossip_record *record)
+static int never(void *, const struct gossip_record *)
 {
-    (void)context;
-    (void)record;
     fail_msg("nothing should have been shown");
     return 0;
 }
@@ -383,13 +381,13 @@ static void test_new_store_is_empty(void **state)
     struct gossip_store *store = ((struct fixture *)*state)->store;
 
     assert_non_null(store->ops->explain(store));
-    assert_int_equal(store->ops->load(store, never, NULL), 0);
+    assert_int_equal(store->ops->load(store, never, nullptr), 0);
     if (can(store, GOSSIP_STORE_EVENTS)) {
-        assert_int_equal(store->ops->follow(store, 0, never, NULL), 0);
-        assert_int_equal(store->ops->read(store, 0, 0, UINT64_MAX, never, NULL), 0);
+        assert_int_equal(store->ops->follow(store, 0, never, nullptr), 0);
+        assert_int_equal(store->ops->read(store, 0, 0, UINT64_MAX, never, nullptr), 0);
     }
-    assert_int_equal(save(store, NULL, 0), GOSSIP_OK);
-    assert_int_equal(store->ops->load(store, never, NULL), 0);
+    assert_int_equal(save(store, nullptr, 0), GOSSIP_OK);
+    assert_int_equal(store->ops->load(store, never, nullptr), 0);
     assert_non_null(store->ops->explain(store));
 }
 
@@ -423,7 +421,7 @@ static void test_records_are_copied(void **state)
 {
     struct gossip_store *store = ((struct fixture *)*state)->store;
     char name[] = "name";
-    uint8_t bytes[100] = {0};
+    uint8_t bytes[100] = {};
     struct gossip_record records[] = {
         meta_bytes(name, bytes, sizeof(bytes)),
         with_context(with_body(sealed(event(1, 2, 3), bytes), bytes, 70), bytes, 30),
@@ -473,11 +471,11 @@ static void test_signed_records_are_forgotten(void **state)
     struct gossip_store *store = ((struct fixture *)*state)->store;
     const struct gossip_record records[] = {signed_record(8, "a", 1), signed_record(9, "b", 1),
                                             meta_number("m", 1)};
-    const struct gossip_record forgets[] = {signed_record(8, NULL, 0), signed_record(7, NULL, 0),
-                                            meta_number("m", 2)};
+    const struct gossip_record forgets[] = {signed_record(8, nullptr, 0),
+                                            signed_record(7, nullptr, 0), meta_number("m", 2)};
     const struct gossip_record kept[] = {signed_record(9, "b", 1), meta_number("m", 2)};
-    const struct gossip_record refused[] = {signed_record(9, NULL, 0), meta_number("", 1)};
-    const struct gossip_record anew[] = {signed_record(9, NULL, 0), signed_record(9, "c", 1)};
+    const struct gossip_record refused[] = {signed_record(9, nullptr, 0), meta_number("", 1)};
+    const struct gossip_record anew[] = {signed_record(9, nullptr, 0), signed_record(9, "c", 1)};
     const struct gossip_record last[] = {signed_record(9, "c", 1), meta_number("m", 2)};
 
     assert_int_equal(save(store, records, COUNT(records)), GOSSIP_OK);
@@ -531,8 +529,8 @@ static void test_empty_is_not_absent(void **state)
     struct gossip_store *store = ((struct fixture *)*state)->store;
     const struct gossip_record records[] = {
         meta_bytes("empty", "", 0),          meta_number("zero", 0),
-        with_body(event(1, 0, 1), "", 0),    with_body(event(2, 0, 2), NULL, 0),
-        with_context(event(3, 0, 3), "", 0), with_context(event(4, 0, 4), NULL, 0),
+        with_body(event(1, 0, 1), "", 0),    with_body(event(2, 0, 2), nullptr, 0),
+        with_context(event(3, 0, 3), "", 0), with_context(event(4, 0, 4), nullptr, 0),
     };
 
     assert_int_equal(save(store, records, COUNT(records)), GOSSIP_OK);
@@ -664,7 +662,7 @@ static void test_find_once(void **state)
         assert_found(store, once_a, "3 ");
         assert_found(store, once_b, "1 5 ");
         assert_found(store, "fedcba9876543210", "");
-        if (fixture->factory->reopen != NULL)
+        if (fixture->factory->reopen != nullptr)
             reopen(fixture);
         store = fixture->store;
     }
@@ -796,7 +794,7 @@ static void test_refused_events(void **state)
         {event(UINT64_C(1) << 63, 1, 3), GOSSIP_ERR_INVALID},
         {event(UINT64_MAX, 1, 3), GOSSIP_ERR_INVALID},
         {event(9, 1, UINT64_C(1) << 63), GOSSIP_ERR_INVALID},
-        {with_body(event(9, 1, 3), NULL, 1), GOSSIP_ERR_INVALID},
+        {with_body(event(9, 1, 3), nullptr, 1), GOSSIP_ERR_INVALID},
     };
 
     assert_int_equal(save(store, held, COUNT(held)), GOSSIP_OK);
@@ -815,7 +813,7 @@ static void test_refused_records(void **state)
     const uint64_t too_great = UINT64_C(1) << 63;
     struct gossip_record cases[] = {
         meta_number("", 1),
-        meta_number(NULL, 1),
+        meta_number(nullptr, 1),
         meta_number("m", too_great),
         author(0, 0),
         author(0, 0),
@@ -824,7 +822,7 @@ static void test_refused_records(void **state)
         author(0, 0),
         mention(0, 0, 1),
         mention(0, too_great, 1),
-        signed_record(1, NULL, 1),
+        signed_record(1, nullptr, 1),
         {.kind = (enum gossip_record_kind)6},
         {.kind = (enum gossip_record_kind)UINT32_MAX},
     };
@@ -837,7 +835,7 @@ static void test_refused_records(void **state)
     for (size_t i = 0; i < COUNT(cases); i++) {
         assert_int_equal(save_one(store, cases[i]), GOSSIP_ERR_INVALID);
         assert_true(strlen(store->ops->explain(store)) > 0);
-        assert_int_equal(store->ops->load(store, never, NULL), 0);
+        assert_int_equal(store->ops->load(store, never, nullptr), 0);
     }
 }
 
@@ -890,8 +888,8 @@ static void test_save_is_all_or_nothing(void **state)
             assert_holds(store, held, COUNT(held));
             if (!can(store, GOSSIP_STORE_EVENTS))
                 continue;
-            assert_int_equal(store->ops->read(store, 1, 0, UINT64_MAX, never, NULL), 0);
-            assert_int_equal(store->ops->read(store, 9, 0, UINT64_MAX, never, NULL), 0);
+            assert_int_equal(store->ops->read(store, 1, 0, UINT64_MAX, never, nullptr), 0);
+            assert_int_equal(store->ops->read(store, 9, 0, UINT64_MAX, never, nullptr), 0);
         }
     }
     /* The numbers and dots of what was not stored are free. */
@@ -901,7 +899,8 @@ static void test_save_is_all_or_nothing(void **state)
 
 static void test_large_bodies(void **state)
 {
-    enum { BODIES = 5, SIZE = GOSSIP_BODY_MAX };
+    constexpr int BODIES = 5;
+    constexpr int SIZE = GOSSIP_BODY_MAX;
     struct gossip_store *store = ((struct fixture *)*state)->store;
     uint8_t *bytes = malloc(SIZE + BODIES);
     struct gossip_record records[BODIES];
@@ -952,7 +951,8 @@ static void test_greatest_numbers(void **state)
 
 static void test_large_batches(void **state)
 {
-    enum { EVENTS = 3000, AUTHORS = 37 };
+    constexpr int EVENTS = 3000;
+    constexpr int AUTHORS = 37;
     struct gossip_store *store = ((struct fixture *)*state)->store;
     struct gossip_record *records = calloc(EVENTS, sizeof(records[0]));
 
@@ -985,7 +985,7 @@ static void test_what_is_saved_outlives_a_close(void **state)
         struct gossip_store *store = fixture->store;
 
         assert_int_equal(save_one(store, records[i]), GOSSIP_OK);
-        fixture->store = NULL;
+        fixture->store = nullptr;
         store->ops->close(store);
         assert_int_equal(factory->reopen(factory->context, &fixture->store), GOSSIP_OK);
         assert_holds(fixture->store, records, i + 1);
@@ -1000,7 +1000,7 @@ static void test_what_is_saved_outlives_a_close(void **state)
 
 /* ---- Random saves, against a model that is an array. ---- */
 
-enum { MODEL_MAX = 4000 };
+constexpr int MODEL_MAX = 4000;
 
 struct model {
     struct gossip_record records[MODEL_MAX];
@@ -1056,9 +1056,9 @@ static int model_event(struct model *model, const struct gossip_record *record)
         if (!same_dot && held->delivery != new->delivery)
             continue;
         if (!same_dot || held->delivery != new->delivery || held->body != new->body ||
-            (held->seal != NULL && new->seal != NULL && held->seal != new->seal))
+            (held->seal != nullptr && new->seal != nullptr && held->seal != new->seal))
             return GOSSIP_ERR_EXISTS;
-        if (new->seal != NULL)
+        if (new->seal != nullptr)
             held->seal = new->seal;
         return GOSSIP_OK;
     }
@@ -1128,10 +1128,11 @@ static struct gossip_record draw_record(uint64_t *seed, uint64_t *delivery)
 
 static void test_random_saves(void **state)
 {
-    enum { SAVES = 300, RECORDS_MAX = 12 };
+    constexpr int SAVES = 300;
+    constexpr int RECORDS_MAX = 12;
     struct fixture *fixture = *state;
     const char *text = getenv("GOSSIP_TEST_SEED");
-    uint64_t seed = text != NULL ? strtoull(text, NULL, 0) : 1;
+    uint64_t seed = text != nullptr ? strtoull(text, nullptr, 0) : 1;
     struct model *model = calloc(1, sizeof(*model));
     struct model *attempt = calloc(1, sizeof(*attempt));
     uint64_t delivery = 0;
@@ -1182,22 +1183,22 @@ static void test_abilities(void **state)
                          GOSSIP_STORE_ONCE;
 
     assert_int_equal(ops->abilities & ~all, 0);
-    assert_true(ops->load != NULL && ops->save != NULL && ops->explain != NULL &&
-                ops->close != NULL);
-    assert_int_equal(ops->read != NULL, can(store, GOSSIP_STORE_EVENTS));
-    assert_int_equal(ops->follow != NULL, can(store, GOSSIP_STORE_EVENTS));
-    assert_int_equal(ops->has != NULL, can(store, GOSSIP_STORE_EVENTS));
-    assert_int_equal(fixture->factory->reopen != NULL, can(store, GOSSIP_STORE_DURABLE));
-    assert_int_equal(ops->read_side != NULL, can(store, GOSSIP_STORE_SIDE));
-    assert_int_equal(ops->write_side != NULL, can(store, GOSSIP_STORE_SIDE));
-    assert_int_equal(ops->read_marker != NULL, can(store, GOSSIP_STORE_MARKER));
-    assert_int_equal(ops->write_marker != NULL, can(store, GOSSIP_STORE_MARKER));
-    assert_int_equal(ops->fingerprint != NULL, can(store, GOSSIP_STORE_IDENTITY));
-    assert_int_equal(ops->find_once != NULL, can(store, GOSSIP_STORE_ONCE));
+    assert_true(ops->load != nullptr && ops->save != nullptr && ops->explain != nullptr &&
+                ops->close != nullptr);
+    assert_int_equal(ops->read != nullptr, can(store, GOSSIP_STORE_EVENTS));
+    assert_int_equal(ops->follow != nullptr, can(store, GOSSIP_STORE_EVENTS));
+    assert_int_equal(ops->has != nullptr, can(store, GOSSIP_STORE_EVENTS));
+    assert_int_equal(fixture->factory->reopen != nullptr, can(store, GOSSIP_STORE_DURABLE));
+    assert_int_equal(ops->read_side != nullptr, can(store, GOSSIP_STORE_SIDE));
+    assert_int_equal(ops->write_side != nullptr, can(store, GOSSIP_STORE_SIDE));
+    assert_int_equal(ops->read_marker != nullptr, can(store, GOSSIP_STORE_MARKER));
+    assert_int_equal(ops->write_marker != nullptr, can(store, GOSSIP_STORE_MARKER));
+    assert_int_equal(ops->fingerprint != nullptr, can(store, GOSSIP_STORE_IDENTITY));
+    assert_int_equal(ops->find_once != nullptr, can(store, GOSSIP_STORE_ONCE));
     assert_true(can(store, GOSSIP_STORE_EVENTS) || !can(store, GOSSIP_STORE_ONCE));
-    assert_int_equal(ops->backup_begin != NULL, can(store, GOSSIP_STORE_BACKUP));
-    assert_int_equal(ops->backup_step != NULL, can(store, GOSSIP_STORE_BACKUP));
-    assert_int_equal(ops->backup_end != NULL, can(store, GOSSIP_STORE_BACKUP));
+    assert_int_equal(ops->backup_begin != nullptr, can(store, GOSSIP_STORE_BACKUP));
+    assert_int_equal(ops->backup_step != nullptr, can(store, GOSSIP_STORE_BACKUP));
+    assert_int_equal(ops->backup_end != nullptr, can(store, GOSSIP_STORE_BACKUP));
 }
 
 /* Where none are kept, all or nothing goes for them too. */
@@ -1211,7 +1212,7 @@ static void test_events_are_refused(void **state)
                          i < 2 ? GOSSIP_ERR_INVALID : GOSSIP_OK);
         if (i < 2) {
             assert_true(strlen(store->ops->explain(store)) > 0);
-            assert_int_equal(store->ops->load(store, never, NULL), 0);
+            assert_int_equal(store->ops->load(store, never, nullptr), 0);
         }
     }
     assert_holds(store, records + 2, 1);
@@ -1221,7 +1222,7 @@ static void reopen(struct fixture *fixture)
 {
     struct gossip_store *store = fixture->store;
 
-    fixture->store = NULL;
+    fixture->store = nullptr;
     store->ops->close(store);
     assert_int_equal(fixture->factory->reopen(fixture->factory->context, &fixture->store),
                      GOSSIP_OK);
@@ -1248,11 +1249,11 @@ static void test_side(void **state)
         side.boot = i;
         assert_int_equal(fixture->store->ops->write_side(fixture->store, &side), GOSSIP_OK);
         assert_side(fixture->store, &side);
-        if (fixture->factory->reopen != NULL)
+        if (fixture->factory->reopen != nullptr)
             reopen(fixture);
         assert_side(fixture->store, &side);
     }
-    assert_int_equal(fixture->store->ops->load(fixture->store, never, NULL), 0);
+    assert_int_equal(fixture->store->ops->load(fixture->store, never, nullptr), 0);
 }
 
 static void test_marker(void **state)
@@ -1269,13 +1270,13 @@ static void test_marker(void **state)
         memset(marker.hash, (int)i, GOSSIP_HASH_SIZE);
         marker.crashes = 3 - i;
         assert_int_equal(fixture->store->ops->write_marker(fixture->store, &marker), GOSSIP_OK);
-        if (fixture->factory->reopen != NULL)
+        if (fixture->factory->reopen != nullptr)
             reopen(fixture);
         assert_int_equal(fixture->store->ops->read_marker(fixture->store, &found), GOSSIP_OK);
         assert_memory_equal(found.hash, marker.hash, GOSSIP_HASH_SIZE);
         assert_int_equal(found.crashes, marker.crashes);
     }
-    assert_int_equal(fixture->store->ops->load(fixture->store, never, NULL), 0);
+    assert_int_equal(fixture->store->ops->load(fixture->store, never, nullptr), 0);
 }
 
 static void test_fingerprint_stays(void **state)
@@ -1286,7 +1287,7 @@ static void test_fingerprint_stays(void **state)
 
     assert_int_equal(fixture->store->ops->fingerprint(fixture->store, first), GOSSIP_OK);
     assert_int_equal(save_one(fixture->store, meta_number("m", 1)), GOSSIP_OK);
-    if (fixture->factory->reopen != NULL)
+    if (fixture->factory->reopen != nullptr)
         reopen(fixture);
     assert_int_equal(fixture->store->ops->fingerprint(fixture->store, later), GOSSIP_OK);
     assert_memory_equal(first, later, sizeof(first));
@@ -1344,9 +1345,9 @@ static bool can_commit(struct gossip_store *store)
 {
     const struct gossip_table *table = find_table(store);
 
-    return can(store, GOSSIP_STORE_EVENTS) && table != NULL &&
+    return can(store, GOSSIP_STORE_EVENTS) && table != nullptr &&
            table->ops->size > offsetof(struct gossip_table_ops, commit) &&
-           table->ops->commit != NULL;
+           table->ops->commit != nullptr;
 }
 
 static int commit(struct gossip_store *store, struct gossip_commit changes)
@@ -1354,16 +1355,15 @@ static int commit(struct gossip_store *store, struct gossip_commit changes)
     return find_table(store)->ops->commit(find_table(store), &changes);
 }
 
-static int first_byte(void *context, const struct gossip_entry *entry)
+static int first_byte(void *, const struct gossip_entry *entry)
 {
-    (void)context;
     return entry->value[0];
 }
 
 /* 0: there is no entry. */
 static int first_value(struct gossip_store *store)
 {
-    return find_table(store)->ops->scan(find_table(store), 1, zeroes, 0, first_byte, NULL);
+    return find_table(store)->ops->scan(find_table(store), 1, zeroes, 0, first_byte, nullptr);
 }
 
 static const struct gossip_entry some_entry = {1, (const uint8_t *)"k", 1, (const uint8_t *)"v", 1};
@@ -1379,17 +1379,17 @@ static void test_commit(void **state)
     struct gossip_record after[] = {author(0, 3), before[2], before[4], event(6, 2, 2)};
 
     assert_int_equal(save(fixture->store, before, COUNT(before)), GOSSIP_OK);
-    assert_int_equal(commit(fixture->store, (struct gossip_commit){0}), GOSSIP_OK);
+    assert_int_equal(commit(fixture->store, (struct gossip_commit){}), GOSSIP_OK);
     assert_int_equal(commit(fixture->store, (struct gossip_commit){after, 1, &some_entry, 1,
                                                                    removals, COUNT(removals)}),
                      GOSSIP_OK);
     for (int round = 0; round < 2; round++) {
         assert_holds(fixture->store, after, 3);
-        assert_int_equal(fixture->store->ops->read(fixture->store, 0, 1, 2, never, NULL), 0);
+        assert_int_equal(fixture->store->ops->read(fixture->store, 0, 1, 2, never, nullptr), 0);
         assert_int_equal(first_value(fixture->store), 'v');
         if (can(fixture->store, GOSSIP_STORE_ONCE))
             assert_found(fixture->store, once, "4 ");
-        if (fixture->factory->reopen != NULL)
+        if (fixture->factory->reopen != nullptr)
             reopen(fixture);
     }
     assert_int_equal(save_one(fixture->store, after[3]), GOSSIP_OK);
@@ -1447,7 +1447,7 @@ static const struct CMUnitTest identity_tests[] = {TEST(test_fingerprint_stays)}
 static const struct CMUnitTest commit_tests[] = {TEST(test_commit),
                                                  TEST(test_commit_is_all_or_nothing)};
 
-enum { TESTS_MAX = 64 };
+constexpr int TESTS_MAX = 64;
 
 struct selection {
     struct CMUnitTest tests[TESTS_MAX];
@@ -1473,7 +1473,7 @@ static int ask_abilities(const struct store_factory *factory, unsigned *ret_abil
     *ret_commits = can_commit(store);
     *ret_abilities = store->ops->abilities;
     store->ops->close(store);
-    if (factory->discard != NULL)
+    if (factory->discard != nullptr)
         factory->discard(factory->context);
     return GOSSIP_OK;
 }
@@ -1515,5 +1515,6 @@ int store_contract_run_with(const struct store_factory *factory, store_table_fin
         add_tests(&selection, commit_tests, COUNT(commit_tests));
     for (size_t i = 0; i < selection.count; i++)
         selection.tests[i].initial_state = initial.state;
-    return _cmocka_run_group_tests(factory->name, selection.tests, selection.count, NULL, NULL);
+    return _cmocka_run_group_tests(factory->name, selection.tests, selection.count, nullptr,
+                                   nullptr);
 }

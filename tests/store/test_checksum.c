@@ -12,7 +12,9 @@
 
 #include "gossip/limits.h"
 
-enum { DELIVERY = 7, AUTHOR = 2, SEQ = 5 };
+constexpr int DELIVERY = 7;
+constexpr int AUTHOR = 2;
+constexpr int SEQ = 5;
 
 static uint8_t hash[] = "hhhhhhhhhhhhhhhhhhhhhhhhhhhhhhhh";
 static uint8_t body[] = "body";
@@ -39,7 +41,7 @@ static void require_flips_told(bool fits(int64_t checksum), int64_t checksum, ui
     }
 }
 
-static void test_flipped_bits(void **state)
+static void test_flipped_bits(void **)
 {
     const int64_t events[] = {
         checksum_event(DELIVERY, AUTHOR, SEQ, hash, GOSSIP_HASH_SIZE, body, sizeof(body) - 1),
@@ -47,7 +49,6 @@ static void test_flipped_bits(void **state)
     const int64_t contexts[] = {checksum_context(DELIVERY, context, sizeof(context) - 1),
                                 1818586597};
 
-    (void)state;
     assert_true(events[0] < 0 && contexts[0] < 0);
     for (unsigned i = 0; i < 2; i++) {
         assert_true(fits_event(events[i]));
@@ -63,11 +64,10 @@ static void test_flipped_bits(void **state)
 }
 
 /* Bytes that go over from one column to the next are told too. */
-static void test_columns(void **state)
+static void test_columns(void **)
 {
     int64_t checksum = checksum_event(DELIVERY, AUTHOR, SEQ, "abc", 3, "def", 3);
 
-    (void)state;
     assert_true(checksum_fits_event(checksum, DELIVERY, AUTHOR, SEQ, "abc", 3, "def", 3));
     assert_false(checksum_fits_event(checksum, DELIVERY, AUTHOR, SEQ, "ab", 2, "cdef", 4));
     assert_false(checksum_fits_event(checksum, DELIVERY + 1, AUTHOR, SEQ, "abc", 3, "def", 3));
@@ -82,5 +82,5 @@ int main(void)
         cmocka_unit_test(test_columns),
     };
 
-    return cmocka_run_group_tests_name("checksum", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("checksum", tests, nullptr, nullptr);
 }

@@ -35,12 +35,12 @@ static int open_store(enum place place, const char *path, bool is_new,
 {
     switch (place) {
     case IN_FILE:
-        return gossip_sqlite_open(path, is_new ? GOSSIP_SQLITE_CREATE : GOSSIP_SQLITE_OPEN, NULL, 0,
-                                  ret_store);
+        return gossip_sqlite_open(path, is_new ? GOSSIP_SQLITE_CREATE : GOSSIP_SQLITE_OPEN, nullptr,
+                                  0, ret_store);
     case IN_MEMORY:
         return gossip_memory_open(ret_store);
     case CLOCK_ALONE:
-        return gossip_file_open(path, is_new ? GOSSIP_FILE_CREATE : GOSSIP_FILE_OPEN, NULL, 0,
+        return gossip_file_open(path, is_new ? GOSSIP_FILE_CREATE : GOSSIP_FILE_OPEN, nullptr, 0,
                                 ret_store);
     }
     abort();
@@ -56,7 +56,7 @@ static void begin(struct parent *parent, enum place place)
         gossip_identity_create(parent->cluster, "n1", 0, gossip_system_time(), &parent->identity),
         GOSSIP_OK);
     assert_int_equal(open_store(place, parent->path, true, &parent->store), GOSSIP_OK);
-    assert_int_equal(gossip_udp_open("127.0.0.1:0", NULL, 0, &parent->transport), GOSSIP_OK);
+    assert_int_equal(gossip_udp_open("127.0.0.1:0", nullptr, 0, &parent->transport), GOSSIP_OK);
     assert_int_equal(gossip_create(&(struct gossip_options){.size = sizeof(struct gossip_options),
                                                             .store = parent->store,
                                                             .transport = parent->transport,
@@ -64,7 +64,7 @@ static void begin(struct parent *parent, enum place place)
                                                             .identity = parent->identity},
                                    &parent->gossip),
                      GOSSIP_OK);
-    assert_int_equal(gossip_mailbox_open(NULL, &parent->mailbox), GOSSIP_OK);
+    assert_int_equal(gossip_mailbox_open(nullptr, &parent->mailbox), GOSSIP_OK);
 }
 
 /* Publishes one event; its seq, or an error. */
@@ -111,7 +111,7 @@ static int try_all(struct parent *parent, bool keeps_events)
         return 3;
     if (gossip_post_wait(parent->post, -1, &result) != GOSSIP_ERR_CHILD)
         return 4;
-    if (gossip_mailbox_result_pop(parent->mailbox, &result, NULL) != GOSSIP_ERR_CHILD)
+    if (gossip_mailbox_result_pop(parent->mailbox, &result, nullptr) != GOSSIP_ERR_CHILD)
         return 4;
     if (keeps_events && publish(parent) != GOSSIP_ERR_CHILD)
         return 5;
@@ -134,7 +134,7 @@ static void remove_all(struct parent *parent)
 {
     char lock[128];
 
-    gossip_store_remove(parent->path, NULL, 0); /* In memory there is none. */
+    gossip_store_remove(parent->path, nullptr, 0); /* In memory there is none. */
     snprintf(lock, sizeof(lock), "%s.lock", parent->path);
     unlink(lock);
     assert_int_equal(rmdir(parent->directory), 0);
@@ -178,7 +178,7 @@ static void has_child(enum place place)
         assert_int_equal(gossip_mailbox_answer(parent.mailbox, &result), 1);
         assert_int_equal(gossip_post_wait(parent.post, 0, &result), 1);
         assert_int_equal(result.dot.seq, 4);
-        assert_int_equal(gossip_verify(parent.gossip, NULL, NULL, NULL), GOSSIP_OK);
+        assert_int_equal(gossip_verify(parent.gossip, nullptr, nullptr, nullptr), GOSSIP_OK);
     }
     close_all(&parent);
     if (place != IN_MEMORY) {
@@ -188,26 +188,23 @@ static void has_child(enum place place)
     remove_all(&parent);
 }
 
-static void test_sqlite_store(void **state)
+static void test_sqlite_store(void **)
 {
-    (void)state;
     has_child(IN_FILE);
 }
 
-static void test_memory_store(void **state)
+static void test_memory_store(void **)
 {
-    (void)state;
     has_child(IN_MEMORY);
 }
 
-static void test_file_store(void **state)
+static void test_file_store(void **)
 {
-    (void)state;
     has_child(CLOCK_ALONE);
 }
 
 /* What the parent is dealing with stays marked, though its child destroys a copy of the node. */
-static void test_marker_stays(void **state)
+static void test_marker_stays(void **)
 {
     struct gossip_marker before;
     struct gossip_marker after;
@@ -215,7 +212,6 @@ static void test_marker_stays(void **state)
     struct parent parent;
     pid_t child;
 
-    (void)state;
     begin(&parent, IN_FILE);
     gossip_destroy(parent.gossip);
     assert_int_equal(gossip_create(&(struct gossip_options){.size = sizeof(struct gossip_options),
@@ -244,7 +240,7 @@ static void test_marker_stays(void **state)
 }
 
 /* A child neither goes on with its parent's backup nor ends it. */
-static void test_backup_goes_on(void **state)
+static void test_backup_goes_on(void **)
 {
     struct gossip_store *second;
     struct parent parent;
@@ -253,7 +249,6 @@ static void test_backup_goes_on(void **state)
     pid_t child;
     int result;
 
-    (void)state;
     begin(&parent, IN_FILE);
     for (int i = 0; i < 2000; i++)
         assert_int_equal(publish(&parent), i + 1);
@@ -274,7 +269,7 @@ static void test_backup_goes_on(void **state)
     close_all(&parent);
     assert_int_equal(open_store(IN_FILE, copy, false, &second), GOSSIP_OK);
     second->ops->close(second);
-    assert_int_equal(gossip_store_remove(copy, NULL, 0), GOSSIP_OK);
+    assert_int_equal(gossip_store_remove(copy, nullptr, 0), GOSSIP_OK);
     snprintf(lock, sizeof(lock), "%s.lock", copy);
     unlink(lock);
     remove_all(&parent);
@@ -288,5 +283,5 @@ int main(void)
         cmocka_unit_test(test_backup_goes_on),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

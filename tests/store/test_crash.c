@@ -77,12 +77,11 @@ static void go_on(struct crash_run *run)
     crash_require(run, crash_live(run, 1, false) == GOSSIP_OK, "does not go on after power loss");
 }
 
-static void test_sound_disk(void **state)
+static void test_sound_disk(void **)
 {
     struct virtual_disk_stats stats;
     uint64_t operations;
 
-    (void)state;
     play(&stats, &operations);
     print_message("script: %u saves, %" PRIu64 " operations:", (unsigned)CRASH_SAVES, operations);
     for (unsigned i = 0; i < VIRTUAL_OPERATIONS; i++)
@@ -90,14 +89,13 @@ static void test_sound_disk(void **state)
     print_message("\n");
 }
 
-static void test_crash_at_every_operation(void **state)
+static void test_crash_at_every_operation(void **)
 {
     struct virtual_disk_stats stats;
     uint64_t operations;
     uint64_t lives = 0;
     uint64_t ahead = 0;
 
-    (void)state;
     play(&stats, &operations);
     for (uint64_t at = 1; at <= operations; at++) {
         for (size_t damage = 0; damage < COUNT(damages) && crash_is_ours(at); damage++) {
@@ -123,7 +121,7 @@ static void test_crash_at_every_operation(void **state)
 }
 
 /* The second crash comes while the store recovers from the first, or in its next save or close. */
-static void test_crash_in_recovery(void **state)
+static void test_crash_in_recovery(void **)
 {
     uint64_t stride = crash_draws() < 53 ? 53 / crash_draws() : 1;
     uint64_t inner_stride = crash_draws() < 5 ? 5 / crash_draws() : 1;
@@ -131,7 +129,6 @@ static void test_crash_in_recovery(void **state)
     uint64_t operations;
     uint64_t pairs = 0;
 
-    (void)state;
     play(&stats, &operations);
     for (uint64_t at = 1; at <= operations; at += stride) {
         for (size_t pair = 0; pair < COUNT(damages) * COUNT(damages) && crash_is_ours(at); pair++) {
@@ -168,13 +165,12 @@ static void test_crash_in_recovery(void **state)
 
 /* Once or for ever, each operation of each kind fails. What comes next is another process on the
  * same machine, or the machine loses power. */
-static void test_failure_of_every_operation(void **state)
+static void test_failure_of_every_operation(void **)
 {
     struct virtual_disk_stats stats;
     uint64_t operations;
     uint64_t faults = 0;
 
-    (void)state;
     if (!crash_all() && !crash_is_ours(0))
         skip(); /* It is no matter of parts: the first does it. */
     play(&stats, &operations);
@@ -221,14 +217,13 @@ static uint64_t live_in_little_room(struct crash_run *run)
 }
 
 /* While the store is made and first used: there is so much room and no more. */
-static void test_full_from_the_start(void **state)
+static void test_full_from_the_start(void **)
 {
-    enum { STEP = 1000 };
+    constexpr int STEP = 1000;
     uint64_t rooms = 0;
     uint64_t refused = 0;
     uint64_t refused_now;
 
-    (void)state;
     if (!crash_is_ours(0))
         skip(); /* It is no matter of parts: the first does it. */
     do {
@@ -247,14 +242,13 @@ static void test_full_from_the_start(void **state)
 }
 
 /* At each save, its checkpoint included, there is less room than it needs. */
-static void test_full_at_every_save(void **state)
+static void test_full_at_every_save(void **)
 {
-    enum { STEP = 1000 };
+    constexpr int STEP = 1000;
     uint64_t rooms = 0;
     uint64_t refused = 0;
     unsigned tight_saves = 0;
 
-    (void)state;
     if (!crash_is_ours(0))
         skip(); /* It is no matter of parts: the first does it. */
     for (unsigned save = 0; save < CRASH_SAVES; save++) {
@@ -281,16 +275,14 @@ static void test_full_at_every_save(void **state)
                   refused);
 }
 
-static int prepare(void **state)
+static int prepare(void **)
 {
-    (void)state;
     crash_prepare();
     return 0;
 }
 
-static int clean_up(void **state)
+static int clean_up(void **)
 {
-    (void)state;
     crash_clean_up();
     return 0;
 }

@@ -21,7 +21,8 @@
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
-enum { EVENTS_MAX = 32, LIVES = 3 };
+constexpr int EVENTS_MAX = 32;
+constexpr int LIVES = 3;
 
 /* What is published before each run of the node; one commit each. */
 static const unsigned batches[] = {1, 3, 1};
@@ -77,48 +78,39 @@ static struct world *world_of(struct gossip_transport *transport)
     return (struct world *)((char *)transport - offsetof(struct world, transport));
 }
 
-static int no_descriptor(struct gossip_transport *transport)
+static int no_descriptor(struct gossip_transport *)
 {
-    (void)transport;
     return -1;
 }
 
-static int receive_nothing(struct gossip_transport *transport,
-                           struct gossip_datagram *ret_datagrams, size_t capacity)
+static int receive_nothing(struct gossip_transport *, struct gossip_datagram *, size_t)
 {
-    (void)transport;
-    (void)ret_datagrams;
-    (void)capacity;
     return 0;
 }
 
 /* Whatever is told to others must be what the disk would remember: all is in the log, since what a
  * checkpoint has copied from there is synced before the log begins anew. */
-static void watch_send(struct gossip_transport *transport, const struct gossip_datagram *datagrams,
+static void watch_send(struct gossip_transport *transport, const struct gossip_datagram *,
                        size_t count)
 {
     struct world *world = world_of(transport);
 
-    (void)datagrams;
     world->sent += count;
     require(world, !virtual_disk_is_unsynced(world->disk, "node.db-wal"), "sends before it syncs");
 }
 
-static void tell_address(struct gossip_transport *transport, struct gossip_address *ret_address)
+static void tell_address(struct gossip_transport *, struct gossip_address *ret_address)
 {
-    (void)transport;
     *ret_address = (struct gossip_address){{[10] = 0xff, [11] = 0xff, [12] = 127, [15] = 1}, 7001};
 }
 
-static void tell_stats(struct gossip_transport *transport, struct gossip_transport_stats *ret_stats)
+static void tell_stats(struct gossip_transport *, struct gossip_transport_stats *ret_stats)
 {
-    (void)transport;
     *ret_stats = (struct gossip_transport_stats){.sent = 0};
 }
 
-static void close_nothing(struct gossip_transport *transport)
+static void close_nothing(struct gossip_transport *)
 {
-    (void)transport;
 }
 
 static const struct gossip_time_ops time_ops = {tell_monotonic, tell_wall, draw_bytes};
@@ -168,9 +160,8 @@ static bool shows(struct gossip *gossip, uint64_t seq, uint64_t number)
            memcmp(event.data, text, event.size) == 0;
 }
 
-static void print_fault(void *context, const char *line)
+static void print_fault(void *, const char *line)
 {
-    (void)context;
     print_message("%s\n", line);
 }
 
@@ -195,7 +186,7 @@ static void check(struct world *world, struct gossip *gossip)
         require(world, shows(gossip, world->events, world->in_flight[i]), "shows another event");
     }
     world->in_flight_count = 0;
-    require(world, gossip_verify(gossip, print_fault, NULL, NULL) == GOSSIP_OK, "is damaged");
+    require(world, gossip_verify(gossip, print_fault, nullptr, nullptr) == GOSSIP_OK, "is damaged");
 }
 
 static int publish(struct world *world, struct gossip *gossip, unsigned count)
@@ -252,7 +243,7 @@ static int live(struct world *world)
                                      .joins = &join,
                                      .join_count = 1,
                                      .alone_after_ms = 1}; /* Nobody can answer. */
-    struct gossip *gossip = NULL;
+    struct gossip *gossip = nullptr;
     int error = open_store(world, &options.store);
 
     if (error < 0)
@@ -273,7 +264,7 @@ static int live(struct world *world)
     return error;
 }
 
-static void test_crash_at_every_operation(void **state)
+static void test_crash_at_every_operation(void **)
 {
     static const struct {
         enum virtual_damage damage;
@@ -288,7 +279,6 @@ static void test_crash_at_every_operation(void **state)
     uint64_t operations;
     uint64_t crashes = 0;
 
-    (void)state;
     begin(&world, "nothing is done to it", 1);
     for (unsigned i = 0; i < LIVES; i++)
         assert_int_equal(live(&world), GOSSIP_OK);
@@ -331,5 +321,5 @@ int main(void)
         cmocka_unit_test(test_crash_at_every_operation),
     };
 
-    return cmocka_run_group_tests_name("crashes of a node", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("crashes of a node", tests, nullptr, nullptr);
 }

@@ -23,13 +23,11 @@
 #include "gossip/base/splitmix.h"
 #include "store/virtual/virtual_disk.h"
 
-enum {
-    EVENTS = 6,
-    STATES = EVENTS + 2,   /* New, prepared, and after each event. */
-    FLIPS_AT_LEAST = 6000, /* Of each file, spread over it. */
-    CUTS_AT_LEAST = 2000,
-    SHOWN_MAX = 65536,
-};
+constexpr int EVENTS = 6;
+constexpr int STATES = EVENTS + 2;   /* New, prepared, and after each event. */
+constexpr int FLIPS_AT_LEAST = 6000; /* Of each file, spread over it. */
+constexpr int CUTS_AT_LEAST = 2000;
+constexpr int SHOWN_MAX = 65536;
 
 enum outcome {
     REFUSED_OPEN,
@@ -66,9 +64,8 @@ struct specimen {
     uint8_t author[GOSSIP_ID_SIZE]; /* Of all events. */
 };
 
-static uint64_t tell_time(struct gossip_time *time)
+static uint64_t tell_time(struct gossip_time *)
 {
-    (void)time;
     return UINT64_C(1800000000000);
 }
 
@@ -196,7 +193,8 @@ static void make_others(struct specimen *specimen)
 
     assert_non_null(disk);
     assert_int_equal(
-        virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_CREATE, NULL, 0, &store), GOSSIP_OK);
+        virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_CREATE, nullptr, 0, &store),
+        GOSSIP_OK);
     for (unsigned i = 0; i < EVENTS; i++)
         assert_true(write_one(specimen, specimen->stranger, store, author) == i + 1);
     specimen->foreign = virtual_disk_copy(disk, false);
@@ -208,8 +206,9 @@ static void make_others(struct specimen *specimen)
     disk = virtual_disk_create(1);
     assert_non_null(disk);
     assert_true(virtual_disk_restore(disk, specimen->killed));
-    assert_int_equal(virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, NULL, 0, &store),
-                     GOSSIP_OK);
+    assert_int_equal(
+        virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, nullptr, 0, &store),
+        GOSSIP_OK);
     store->ops->close(store);
     specimen->later = virtual_disk_copy(disk, false);
     assert_non_null(specimen->later);
@@ -317,7 +316,7 @@ static enum outcome examine(struct specimen *specimen, struct virtual_disk *disk
         return REFUSED_START;
     }
     shows = show(gossip, &shown);
-    verified = gossip_verify(gossip, count_fault, &faults, NULL);
+    verified = gossip_verify(gossip, count_fault, &faults, nullptr);
     gossip_destroy(gossip);
     store->ops->close(store);
     if (!begins_with(&specimen->states[last], &shown))
@@ -365,7 +364,7 @@ static void flip_all(struct specimen *specimen, const struct virtual_disk_image 
     const char *all = getenv("GOSSIP_CRASH_ALL");
     struct virtual_disk *disk = disk_with(image);
     uint64_t bits = 8 * virtual_disk_size(disk, name);
-    uint64_t step = all != NULL && strcmp(all, "1") == 0 ? 1 : bits / FLIPS_AT_LEAST;
+    uint64_t step = all != nullptr && strcmp(all, "1") == 0 ? 1 : bits / FLIPS_AT_LEAST;
 
     if (step > 1 && step % 2 == 0)
         step--; /* Odd, so that each of the eight bits has its turn. */
@@ -384,7 +383,7 @@ static void flip_all(struct specimen *specimen, const struct virtual_disk_image 
 static void test_bits_of_the_database(void **state)
 {
     struct specimen *specimen = *state;
-    unsigned counts[OUTCOMES] = {0};
+    unsigned counts[OUTCOMES] = {};
 
     flip_all(specimen, specimen->closed, "node.db", EVENTS / 2, counts);
     print_counts("bits of the database", counts);
@@ -397,7 +396,7 @@ static void test_bits_of_the_database(void **state)
 static void test_bits_of_the_log(void **state)
 {
     struct specimen *specimen = *state;
-    unsigned counts[OUTCOMES] = {0};
+    unsigned counts[OUTCOMES] = {};
 
     flip_all(specimen, specimen->killed, "node.db-wal", EVENTS, counts);
     print_counts("bits of the log", counts);
@@ -408,7 +407,7 @@ static void test_bits_of_the_log(void **state)
 static void test_bits_under_a_log(void **state)
 {
     struct specimen *specimen = *state;
-    unsigned counts[OUTCOMES] = {0};
+    unsigned counts[OUTCOMES] = {};
 
     flip_all(specimen, specimen->killed, "node.db", EVENTS, counts);
     print_counts("bits of the database under a log", counts);
@@ -422,7 +421,7 @@ static void cut_all(struct specimen *specimen, const struct virtual_disk_image *
     const char *all = getenv("GOSSIP_CRASH_ALL");
     struct virtual_disk *disk = disk_with(image);
     uint64_t size = virtual_disk_size(disk, name);
-    uint64_t step = all != NULL && strcmp(all, "1") == 0 ? 1 : size / CUTS_AT_LEAST;
+    uint64_t step = all != nullptr && strcmp(all, "1") == 0 ? 1 : size / CUTS_AT_LEAST;
 
     for (uint64_t length = 0; length < size; length++) {
         char story[64];
@@ -442,7 +441,7 @@ static void cut_all(struct specimen *specimen, const struct virtual_disk_image *
 static void test_ends_of_the_database(void **state)
 {
     struct specimen *specimen = *state;
-    unsigned counts[OUTCOMES] = {0};
+    unsigned counts[OUTCOMES] = {};
 
     cut_all(specimen, specimen->closed, "node.db", EVENTS / 2, counts);
     print_counts("ends of the database", counts);
@@ -455,7 +454,7 @@ static void test_ends_of_the_database(void **state)
 static void test_ends_of_the_log(void **state)
 {
     struct specimen *specimen = *state;
-    unsigned counts[OUTCOMES] = {0};
+    unsigned counts[OUTCOMES] = {};
 
     cut_all(specimen, specimen->killed, "node.db-wal", EVENTS, counts);
     print_counts("ends of the log", counts);
@@ -471,8 +470,9 @@ static void assert_no_dot_again(struct specimen *specimen, struct virtual_disk *
     struct gossip_store *store;
     uint64_t seq;
 
-    assert_int_equal(virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, NULL, 0, &store),
-                     GOSSIP_OK);
+    assert_int_equal(
+        virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, nullptr, 0, &store),
+        GOSSIP_OK);
     seq = write_one(specimen, specimen->identity, store, author);
     store->ops->close(store);
     if (seq <= EVENTS && memcmp(author, specimen->author, GOSSIP_ID_SIZE) == 0)
@@ -490,7 +490,7 @@ static void test_other_logs(void **state)
         size_t last;
         const char *story;
     } cases[] = {
-        {specimen->killed, NULL, EVENTS, "the log has gone"},
+        {specimen->killed, nullptr, EVENTS, "the log has gone"},
         {specimen->killed, specimen->foreign, EVENTS, "the log is another node's"},
         {specimen->later, specimen->killed, EVENTS, "the log was in the database already"},
         {specimen->later, specimen->foreign, EVENTS, "the log is another node's, and not needed"},
@@ -498,11 +498,11 @@ static void test_other_logs(void **state)
 
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct virtual_disk *disk =
-            disk_with(cases[i].log == NULL ? specimen->later : cases[i].log);
+            disk_with(cases[i].log == nullptr ? specimen->later : cases[i].log);
         enum outcome outcome;
 
         assert_true(virtual_disk_restore_but(disk, cases[i].database, "node.db-wal"));
-        assert_int_equal(virtual_disk_size(disk, "node.db-wal") > 0, cases[i].log != NULL);
+        assert_int_equal(virtual_disk_size(disk, "node.db-wal") > 0, cases[i].log != nullptr);
         outcome = examine(specimen, disk, cases[i].last, cases[i].story);
         print_message("%s: %s\n", cases[i].story, outcome_names[outcome]);
         assert_true(virtual_disk_restore_but(disk, cases[i].database, "node.db-wal"));
@@ -524,8 +524,9 @@ static void test_sound_specimen(void **state)
     assert_true(virtual_disk_restore(disk, specimen->killed));
     assert_int_equal(examine(specimen, disk, EVENTS, "killed"), SAME);
     /* Of another node's key it is refused, as it is, and goes on with its own. */
-    assert_int_equal(virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, NULL, 0, &store),
-                     GOSSIP_OK);
+    assert_int_equal(
+        virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, nullptr, 0, &store),
+        GOSSIP_OK);
     assert_int_equal(start(specimen, specimen->stranger, store, &gossip), GOSSIP_ERR_FOREIGN);
     store->ops->close(store);
     assert_int_equal(examine(specimen, disk, EVENTS, "after a stranger"), SAME);

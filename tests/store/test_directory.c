@@ -41,9 +41,8 @@ static int count_descriptors(void)
     return count;
 }
 
-static int enter(void **state)
+static int enter(void **)
 {
-    (void)state;
     assert_true(scratch_directory("directory", place, sizeof(place)));
     assert_int_equal(chdir(place), 0);
     assert_int_equal(setenv("PLACE", place, 1), 0);
@@ -53,9 +52,8 @@ static int enter(void **state)
     return 0;
 }
 
-static int leave(void **state)
+static int leave(void **)
 {
-    (void)state;
     assert_int_equal(chdir("/"), 0);
     shell("rm -r \"$PLACE\"");
     assert_int_equal(count_descriptors(), descriptors);
@@ -65,7 +63,7 @@ static int leave(void **state)
 static struct gossip_directory *opened(const char *path,
                                        const struct gossip_directory_options *options)
 {
-    struct gossip_directory *directory = NULL;
+    struct gossip_directory *directory = nullptr;
     char line[512];
 
     if (gossip_directory_open(path, options, line, sizeof(line), &directory) != GOSSIP_OK)
@@ -76,11 +74,11 @@ static struct gossip_directory *opened(const char *path,
 static void is_refused(const char *path, const struct gossip_directory_options *options,
                        int expected, const char *words)
 {
-    struct gossip_directory *directory = NULL;
+    struct gossip_directory *directory = nullptr;
     char line[512] = "";
     int error = gossip_directory_open(path, options, line, sizeof(line), &directory);
 
-    if (error != expected || strstr(line, words) == NULL || strchr(line, '\n') != NULL)
+    if (error != expected || strstr(line, words) == nullptr || strchr(line, '\n') != nullptr)
         fail_msg("not %d with \"%s\", but %d: %s", expected, words, error, line);
     assert_null(directory);
 }
@@ -108,21 +106,20 @@ static void pops(struct gossip_directory *directory, const char *text)
 
 #define WISH(...) (&(struct gossip_new_node){.size = sizeof(struct gossip_new_node), __VA_ARGS__})
 
-static void test_init_makes_a_node_once(void **state)
+static void test_init_makes_a_node_once(void **)
 {
     struct gossip_directory *directory;
 
-    (void)state;
-    assert_int_equal(gossip_directory_init("c", WISH(.name = "c", .founds = true), NULL, 0), 1);
+    assert_int_equal(gossip_directory_init("c", WISH(.name = "c", .founds = true), nullptr, 0), 1);
     directory = opened("c", OPTIONS(.listen = ANY_PORT));
     publish(directory, "a founder does not wait");
     gossip_directory_close(directory);
-    assert_int_equal(gossip_directory_init("c", WISH(.name = "other"), NULL, 0), 0);
+    assert_int_equal(gossip_directory_init("c", WISH(.name = "other"), nullptr, 0), 0);
     shell("\"$GOSSIP\" clock --dir c | grep -qx '{c:1}' && test $(stat -c %a c/node.key) = 600 &&"
           "\"$GOSSIP\" init --dir d --name d --cluster c/cluster.key >/dev/null");
 }
 
-static void test_init_explains_refusals(void **state)
+static void test_init_explains_refusals(void **)
 {
     const struct {
         const char *path;
@@ -133,13 +130,12 @@ static void test_init_explains_refusals(void **state)
         {"c", WISH(.name = "c"), GOSSIP_ERR_INVALID, "exactly one of"},
         {"c", WISH(.name = "c d", .founds = true), GOSSIP_ERR_INVALID, "a name has"},
         {"c", WISH(.name = "c", .invitation = "x"), GOSSIP_ERR_INVALID, "libgossip-server"},
-        {"c", NULL, GOSSIP_ERR_INVALID, "node.size"},
-        {NULL, WISH(.name = "c", .founds = true), GOSSIP_ERR_INVALID, "path is NULL"},
+        {"c", nullptr, GOSSIP_ERR_INVALID, "node.size"},
+        {nullptr, WISH(.name = "c", .founds = true), GOSSIP_ERR_INVALID, "path is NULL"},
         {"c\n/d", WISH(.name = "c", .founds = true), GOSSIP_ERR_INVALID, "its parent"},
         {"b", WISH(.name = "b", .founds = true), GOSSIP_ERR_EXISTS, "not a complete node"},
     };
 
-    (void)state;
     shell("rm b/node.key");
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         char line[512] = "";
@@ -163,8 +159,8 @@ static int relation_of(struct gossip_directory *first, struct gossip_directory *
 
 static void expect_relations(int of_a_and_b, int of_b_and_a)
 {
-    struct gossip_directory *a = opened("a", NULL);
-    struct gossip_directory *b = opened("b", NULL);
+    struct gossip_directory *a = opened("a", nullptr);
+    struct gossip_directory *b = opened("b", nullptr);
 
     assert_int_equal(relation_of(a, b), of_a_and_b);
     assert_int_equal(relation_of(b, a), of_b_and_a);
@@ -175,16 +171,15 @@ static void expect_relations(int of_a_and_b, int of_b_and_a)
 
 static void write_at(const char *path)
 {
-    struct gossip_directory *directory = opened(path, NULL);
+    struct gossip_directory *directory = opened(path, nullptr);
 
     publish(directory, path);
     gossip_directory_close(directory);
 }
 
 /* Each node has the number 0 for itself, so {a:1} and {b:1} have the same bytes. */
-static void test_clocks_of_two_nodes(void **state)
+static void test_clocks_of_two_nodes(void **)
 {
-    (void)state;
     expect_relations(GOSSIP_EQUAL, GOSSIP_EQUAL);
     write_at("a");
     expect_relations(GOSSIP_AFTER, GOSSIP_BEFORE);
@@ -257,36 +252,33 @@ static struct gossip_directory *joined(bool is_observer)
     return b;
 }
 
-static void test_command_reads_what_a_program_wrote(void **state)
+static void test_command_reads_what_a_program_wrote(void **)
 {
-    struct gossip_directory *a = opened("a", NULL);
+    struct gossip_directory *a = opened("a", nullptr);
 
-    (void)state;
     assert_string_equal(gossip_identity_name(gossip_directory_identity(a)), "a");
     assert_non_null(gossip_store_table(gossip_directory_store(a)));
     assert_null(gossip_directory_transport(a));
     publish(a, "hello");
     gossip_directory_close(a);
-    gossip_directory_close(NULL);
+    gossip_directory_close(nullptr);
     shell("\"$GOSSIP\" log --dir a | grep -q 'a:1 .* hello' && \"$GOSSIP\" verify --dir a "
           ">/dev/null");
 }
 
-static void test_nodes_join(void **state)
+static void test_nodes_join(void **)
 {
     struct gossip_directory *b = joined(false);
 
-    (void)state;
     pops(b, "hello");
     gossip_directory_close(b);
 }
 
-static void test_observer_keeps_its_clock(void **state)
+static void test_observer_keeps_its_clock(void **)
 {
     struct gossip_directory *b = joined(true);
     uint64_t ticket;
 
-    (void)state;
     assert_int_equal(gossip_publish(gossip_directory_node(b), "x", 1, &ticket),
                      GOSSIP_ERR_OBSERVER);
     gossip_directory_close(b);
@@ -299,12 +291,11 @@ static void test_observer_keeps_its_clock(void **state)
 }
 
 /* The two stores have one key, and each counts its own boots. */
-static void test_node_and_observer_take_turns(void **state)
+static void test_node_and_observer_take_turns(void **)
 {
     struct gossip_directory *a =
         opened("a", OPTIONS(.listen = ANY_PORT, .node = NODE(.period_ms = 20)));
 
-    (void)state;
     for (int turn = 0; turn < 3; turn++) {
         struct gossip_directory *b = open_b(a, turn == 1);
 
@@ -316,28 +307,26 @@ static void test_node_and_observer_take_turns(void **state)
     gossip_directory_close(a);
 }
 
-static void test_one_user_at_a_time(void **state)
+static void test_one_user_at_a_time(void **)
 {
-    (void)state;
     for (int is_observer = 0; is_observer < 2; is_observer++) {
         struct gossip_directory *a =
             opened("a", OPTIONS(.listen = ANY_PORT, .is_observer = is_observer));
 
-        is_refused("a", NULL, GOSSIP_ERR_LOCKED, "in use");
+        is_refused("a", nullptr, GOSSIP_ERR_LOCKED, "in use");
         is_refused("a", OPTIONS(.is_observer = true), GOSSIP_ERR_LOCKED, "in use");
         is_refused("b", OPTIONS(.listen = address_of(a)), GOSSIP_ERR_IN_USE, address_of(a));
         gossip_directory_close(a);
     }
 }
 
-static void test_key_as_editors_save_it(void **state)
+static void test_key_as_editors_save_it(void **)
 {
-    (void)state;
     shell("sed -i '1s/^/\\xef\\xbb\\xbf/; s/$/ \\r/' a/node.key && echo >>a/node.key");
-    gossip_directory_close(opened("a", NULL));
+    gossip_directory_close(opened("a", nullptr));
 }
 
-static void test_bad_files_are_explained(void **state)
+static void test_bad_files_are_explained(void **)
 {
     static const struct {
         const char *harm;
@@ -359,29 +348,28 @@ static void test_bad_files_are_explained(void **state)
     struct gossip_directory *directory;
     char line[6];
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         shell("rm -rf c; cp -a a c");
         shell(cases[i].harm);
-        is_refused("c", NULL, cases[i].error, cases[i].words);
+        is_refused("c", nullptr, cases[i].error, cases[i].words);
     }
-    is_refused("two\nlines", NULL, GOSSIP_ERR_NOT_FOUND, "two?lines");
-    assert_int_equal(gossip_directory_open("x", NULL, NULL, 9, &directory), GOSSIP_ERR_NOT_FOUND);
-    assert_int_equal(gossip_directory_open("x", NULL, line, sizeof(line), &directory),
+    is_refused("two\nlines", nullptr, GOSSIP_ERR_NOT_FOUND, "two?lines");
+    assert_int_equal(gossip_directory_open("x", nullptr, nullptr, 9, &directory),
+                     GOSSIP_ERR_NOT_FOUND);
+    assert_int_equal(gossip_directory_open("x", nullptr, line, sizeof(line), &directory),
                      GOSSIP_ERR_NOT_FOUND);
     assert_string_equal(line, "there");
 }
 
-static void test_bad_options_are_explained(void **state)
+static void test_bad_options_are_explained(void **)
 {
     const int invalid = GOSSIP_ERR_INVALID;
     const char *join = "127.0.0.1:port";
-    struct gossip_store store = {0};
+    struct gossip_store store = {};
 
-    (void)state;
-    is_refused(NULL, NULL, invalid, "path");
-    is_refused("a", &(struct gossip_directory_options){0}, invalid, "options.size");
-    is_refused("a", OPTIONS(.node = &(struct gossip_options){0}), invalid, "node->size");
+    is_refused(nullptr, nullptr, invalid, "path");
+    is_refused("a", &(struct gossip_directory_options){}, invalid, "options.size");
+    is_refused("a", OPTIONS(.node = &(struct gossip_options){}), invalid, "node->size");
     is_refused("a", OPTIONS(.node = NODE(.store = &store)), invalid, "gossip_create()");
     is_refused("a", OPTIONS(.node = NODE(.fanout = 99)), invalid, "out of range");
     is_refused("a", OPTIONS(.node = NODE(.after = 7)), GOSSIP_ERR_SET_BACK, "gossip_resume()");
@@ -392,26 +380,25 @@ static void test_bad_options_are_explained(void **state)
 }
 
 /* As docs/reference/library.md tells it, under "Where a program goes on". */
-static void test_consumer_misses_nothing_after_a_restore(void **state)
+static void test_consumer_misses_nothing_after_a_restore(void **)
 {
     struct gossip_directory *a;
     char *cursor;
 
-    (void)state;
     shell("cp -a a copy");
-    a = opened("a", NULL);
+    a = opened("a", nullptr);
     publish(a, "one");
     publish(a, "two");
     pops(a, "one");
     assert_int_equal(gossip_cursor(gossip_directory_node(a), &cursor), GOSSIP_OK);
     gossip_directory_close(a);
 
-    a = opened("a", NULL);
+    a = opened("a", nullptr);
     assert_int_equal(gossip_resume(gossip_directory_node(a), cursor), 0);
     pops(a, "two");
     gossip_directory_close(a);
 
-    a = opened("copy", NULL);
+    a = opened("copy", nullptr);
     publish(a, "after the restore");
     assert_int_equal(gossip_resume(gossip_directory_node(a), cursor), 1);
     pops(a, "after the restore");
@@ -422,7 +409,7 @@ static void test_consumer_misses_nothing_after_a_restore(void **state)
 /* Returns whether the open had so many allocations. */
 static bool open_without_memory(bool is_observer, size_t nth)
 {
-    struct gossip_directory *directory = NULL;
+    struct gossip_directory *directory = nullptr;
     char line[512] = "";
     bool has_failed;
     int error;
@@ -432,15 +419,15 @@ static bool open_without_memory(bool is_observer, size_t nth)
                                   line, sizeof(line), &directory);
     has_failed = allocation_to_fail == 0;
     allocation_fail(0);
-    if (error < 0 && (!has_failed || error != GOSSIP_ERR_NOMEM || strstr(line, "memory") == NULL))
+    if (error < 0 &&
+        (!has_failed || error != GOSSIP_ERR_NOMEM || strstr(line, "memory") == nullptr))
         fail_msg("allocation %zu: %d: %s", nth, error, line);
     gossip_directory_close(directory);
     return has_failed;
 }
 
-static void test_no_memory(void **state)
+static void test_no_memory(void **)
 {
-    (void)state;
     for (int is_observer = 0; is_observer < 2; is_observer++) {
         size_t nth = 1;
 
@@ -452,7 +439,7 @@ static void test_no_memory(void **state)
 
 #define IN_PLACE(test) cmocka_unit_test_setup_teardown(test, enter, leave)
 
-static void test_invited_node_joins_its_inviter(void **state)
+static void test_invited_node_joins_its_inviter(void **)
 {
     struct gossip_directory *inviter = opened("a", OPTIONS(.listen = ANY_PORT));
     struct gossip_transport *transport = gossip_directory_transport(inviter);
@@ -461,7 +448,6 @@ static void test_invited_node_joins_its_inviter(void **state)
     struct gossip_join join;
     char command[64];
 
-    (void)state;
     transport->ops->address(transport, &address);
     snprintf(command, sizeof(command), "echo 127.0.0.1:%u >b/inviter", address.port);
     shell(command);
@@ -475,18 +461,17 @@ static void test_invited_node_joins_its_inviter(void **state)
 }
 
 /* Nobody answers at the address that admitted it, and another one is its own. */
-static void test_invited_node_tries_other_ways(void **state)
+static void test_invited_node_tries_other_ways(void **)
 {
     struct gossip_directory *inviter = opened("a", OPTIONS(.listen = ANY_PORT));
     struct gossip_transport *transport = gossip_directory_transport(inviter);
-    struct gossip_peer peer = {0};
+    struct gossip_peer peer = {};
     struct gossip_directory *guest;
     struct gossip_address address;
     struct gossip_stats stats;
     char command[128];
     char own[32];
 
-    (void)state;
     transport->ops->address(transport, &address);
     snprintf(own, sizeof(own), "127.0.0.2:%u", address.port);
     snprintf(command, sizeof(command),
@@ -513,9 +498,8 @@ static void test_invited_node_tries_other_ways(void **state)
 }
 
 /* A line that was cut off could name another port. */
-static void test_long_file_of_inviter_is_refused(void **state)
+static void test_long_file_of_inviter_is_refused(void **)
 {
-    (void)state;
     shell("echo 127.0.0.1:9 >b/inviter; seq 127 >>b/inviter");
     gossip_directory_close(opened("b", OPTIONS(.listen = ANY_PORT)));
     shell("echo 127.0.0.1:9 >>b/inviter");
@@ -524,7 +508,7 @@ static void test_long_file_of_inviter_is_refused(void **state)
     is_refused("b", OPTIONS(.listen = ANY_PORT), GOSSIP_ERR_DAMAGED, "more than 1024 bytes");
 }
 
-static void test_silent_name_server_is_asked_once(void **state)
+static void test_silent_name_server_is_asked_once(void **)
 {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     socklen_t size = sizeof(address);
@@ -534,7 +518,6 @@ static void test_silent_name_server_is_asked_once(void **state)
     unsigned questions = 0;
     char question[512];
 
-    (void)state;
     assert_int_equal(bind(server, (struct sockaddr *)&address, size), 0);
     assert_int_equal(getsockname(server, (struct sockaddr *)&address, &size), 0);
     assert_int_equal(res_init(), 0);
@@ -542,7 +525,7 @@ static void test_silent_name_server_is_asked_once(void **state)
     _res.nscount = 1;
     _res.options = RES_INIT | RES_DEFAULT;
     _res.dnsrch[0] = strcpy(_res.defdname, "invalid");
-    _res.dnsrch[1] = NULL;
+    _res.dnsrch[1] = nullptr;
     _res.retrans = 2;
     _res.retry = 3;
     shell("printf '127.0.0.1:9\\noffice:9\\noffice.invalid:9\\n' >b/inviter");
@@ -586,9 +569,9 @@ int main(int argc, char **argv)
     };
     char command[PATH_MAX];
 
-    if (argc != 2 || realpath(argv[1], command) == NULL || setenv("GOSSIP", command, 1) < 0) {
+    if (argc != 2 || realpath(argv[1], command) == nullptr || setenv("GOSSIP", command, 1) < 0) {
         fprintf(stderr, "usage: test_directory GOSSIP\n");
         return EXIT_FAILURE;
     }
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

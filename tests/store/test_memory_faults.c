@@ -19,7 +19,9 @@
 #include "store/virtual/virtual_disk.h"
 #include "tests/store/crash_share.h"
 
-enum { EVENTS = 3, SHARE_AFTER = 400, ERRORS_MAX = 5 };
+constexpr int EVENTS = 3;
+constexpr int SHARE_AFTER = 400;
+constexpr int ERRORS_MAX = 5;
 
 /* Both the process's own allocations and SQLite's count. */
 static struct {
@@ -51,27 +53,27 @@ static bool fails(void)
 
 void *__wrap_malloc(size_t size)
 {
-    return fails() ? NULL : __real_malloc(size);
+    return fails() ? nullptr : __real_malloc(size);
 }
 
 void *__wrap_calloc(size_t count, size_t size)
 {
-    return fails() ? NULL : __real_calloc(count, size);
+    return fails() ? nullptr : __real_calloc(count, size);
 }
 
 void *__wrap_realloc(void *old, size_t size)
 {
-    return fails() ? NULL : __real_realloc(old, size);
+    return fails() ? nullptr : __real_realloc(old, size);
 }
 
 static void *sqlite_malloc(int size)
 {
-    return fails() ? NULL : memory.sqlite.xMalloc(size);
+    return fails() ? nullptr : memory.sqlite.xMalloc(size);
 }
 
 static void *sqlite_realloc(void *old, int size)
 {
-    return fails() ? NULL : memory.sqlite.xRealloc(old, size);
+    return fails() ? nullptr : memory.sqlite.xRealloc(old, size);
 }
 
 /* Must come before the first use of SQLite. */
@@ -238,9 +240,8 @@ static int free_world(void **state)
     return 0;
 }
 
-static void print_fault(void *context, const char *line)
+static void print_fault(void *, const char *line)
 {
-    (void)context;
     print_message("%s\n", line);
 }
 
@@ -254,7 +255,7 @@ static uint64_t count_events(struct world *world, struct virtual_disk *disk)
 
     assert_int_equal(open_store(disk, GOSSIP_SQLITE_OPEN, &store), GOSSIP_OK);
     assert_int_equal(start(world, store, &gossip), GOSSIP_OK);
-    assert_int_equal(gossip_verify(gossip, print_fault, NULL, &verified), GOSSIP_OK);
+    assert_int_equal(gossip_verify(gossip, print_fault, nullptr, &verified), GOSSIP_OK);
     assert_int_equal(gossip_author(gossip, gossip_self(gossip), &self), GOSSIP_OK);
     assert_true(verified == self.have);
     gossip_destroy(gossip);
@@ -349,7 +350,7 @@ static void live(struct world *world, struct virtual_disk *disk, uint64_t *ackno
         }
         read_on(gossip);
         write_on(gossip);
-        result = gossip_verify(gossip, print_fault, NULL, &verified);
+        result = gossip_verify(gossip, print_fault, nullptr, &verified);
         if (!is_told(result))
             fail_msg("allocation %" PRIu64 ": verify returns %d", memory.fail_at, result);
         gossip_destroy(gossip);
@@ -466,10 +467,10 @@ static void assert_taken_in(struct world *world, struct virtual_disk *disk)
 
     assert_int_equal(open_store(disk, GOSSIP_SQLITE_OPEN, &store), GOSSIP_OK);
     assert_int_equal(start(world, store, &gossip), GOSSIP_OK);
-    assert_int_equal(gossip_verify(gossip, print_fault, NULL, &verified), GOSSIP_OK);
+    assert_int_equal(gossip_verify(gossip, print_fault, nullptr, &verified), GOSSIP_OK);
     assert_in_range(verified, EVENTS, 2 * EVENTS);
     assert_int_equal(take_in(world, gossip), GOSSIP_OK);
-    assert_int_equal(gossip_verify(gossip, print_fault, NULL, &verified), GOSSIP_OK);
+    assert_int_equal(gossip_verify(gossip, print_fault, nullptr, &verified), GOSSIP_OK);
     assert_true(verified == 2 * EVENTS);
     while (gossip_event_pop(gossip, &event) == 1)
         count++;
@@ -546,28 +547,27 @@ static void test_three_in_a_row(void **state)
     virtual_disk_destroy(disk);
 }
 
-static int sync_at_once(void *context, int (*sync)(void *file), void *file)
+static int sync_at_once(void *, int (*sync)(void *file), void *file)
 {
-    (void)context;
     return sync(file);
 }
 
 /* A store with a waiter switches SQLite's own sync off for each save, which needs memory too. */
-static void test_save_with_a_waiter_is_synced(void **state)
+static void test_save_with_a_waiter_is_synced(void **)
 {
     static const struct gossip_record record = {.kind = GOSSIP_RECORD_META,
                                                 .as.meta = {.name = "hlc", .number = 1}};
     uint64_t failures = 1;
 
-    (void)state;
     for (uint64_t at = 1; failures > 0; at++) {
         struct virtual_disk *disk = virtual_disk_create(at);
         struct gossip_store *store;
         int error;
 
-        assert_int_equal(virtual_disk_open_store(disk, "s", GOSSIP_SQLITE_CREATE, NULL, 0, &store),
-                         GOSSIP_OK);
-        sqlite_store_set_waiter(store, sync_at_once, NULL);
+        assert_int_equal(
+            virtual_disk_open_store(disk, "s", GOSSIP_SQLITE_CREATE, nullptr, 0, &store),
+            GOSSIP_OK);
+        sqlite_store_set_waiter(store, sync_at_once, nullptr);
         arm(at, false);
         error = store->ops->save(store, &record, 1);
         failures = memory.failures;

@@ -20,7 +20,8 @@
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
-enum { METAS = 40, EVENTS = 12 };
+constexpr int METAS = 40;
+constexpr int EVENTS = 12;
 
 /* Rows of version 2 had no checksums. */
 #define TO_VERSION_2                                                                               \
@@ -48,7 +49,7 @@ static const char *sql_of(const char *name)
         if (strcmp(schema_objects[i].name, name) == 0)
             return schema_objects[i].sql;
     fail_msg("no object %s", name);
-    return NULL;
+    return nullptr;
 }
 
 static char to_version_2[1024];
@@ -80,9 +81,9 @@ static void run_sql(struct virtual_disk *disk, const char *sql)
     assert_int_equal(
         sqlite3_open_v2("node.db", &db, SQLITE_OPEN_READWRITE, virtual_vfs_name(disk->vfs)),
         SQLITE_OK);
-    assert_int_equal(sqlite3_exec(db, "PRAGMA locking_mode = EXCLUSIVE", NULL, NULL, NULL),
+    assert_int_equal(sqlite3_exec(db, "PRAGMA locking_mode = EXCLUSIVE", nullptr, nullptr, nullptr),
                      SQLITE_OK);
-    if (sqlite3_exec(db, sql, NULL, NULL, NULL) != SQLITE_OK)
+    if (sqlite3_exec(db, sql, nullptr, nullptr, nullptr) != SQLITE_OK)
         fail_msg("%s: %s", sql, sqlite3_errmsg(db));
     assert_int_equal(sqlite3_close(db), SQLITE_OK);
 }
@@ -95,9 +96,9 @@ static void leave_log(struct virtual_disk *disk, const char *sql)
     assert_int_equal(
         sqlite3_open_v2("node.db", &db, SQLITE_OPEN_READWRITE, virtual_vfs_name(disk->vfs)),
         SQLITE_OK);
-    assert_int_equal(sqlite3_exec(db, "PRAGMA locking_mode = EXCLUSIVE", NULL, NULL, NULL),
+    assert_int_equal(sqlite3_exec(db, "PRAGMA locking_mode = EXCLUSIVE", nullptr, nullptr, nullptr),
                      SQLITE_OK);
-    assert_int_equal(sqlite3_exec(db, sql, NULL, NULL, NULL), SQLITE_OK);
+    assert_int_equal(sqlite3_exec(db, sql, nullptr, nullptr, nullptr), SQLITE_OK);
     virtual_disk_crash(disk);
     sqlite3_close(db);
     virtual_disk_restart(disk, VIRTUAL_DAMAGE_NONE);
@@ -128,7 +129,7 @@ static int check_event(void *context, const struct gossip_record *record)
     assert_false(event->is_damaged);
     assert_int_equal(event->hash[0], *count);
     assert_int_equal(event->body_size, *count % 5);
-    assert_int_equal(event->seal != NULL, *count % 2 == 0);
+    assert_int_equal(event->seal != nullptr, *count % 2 == 0);
     assert_int_equal(event->context_size, *count % 3 == 0 ? 7 : 0);
     return 0;
 }
@@ -142,7 +143,8 @@ static struct virtual_disk_image *make_old(const char *to_old, const char *more)
 
     assert_non_null(disk);
     assert_int_equal(
-        virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_CREATE, NULL, 0, &store), GOSSIP_OK);
+        virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_CREATE, nullptr, 0, &store),
+        GOSSIP_OK);
     for (uint64_t i = 0; i < METAS; i++) {
         char name[32];
         struct gossip_record record = {.kind = GOSSIP_RECORD_META,
@@ -160,7 +162,7 @@ static struct virtual_disk_image *make_old(const char *to_old, const char *more)
                                                     .hash = {(uint8_t)i},
                                                     .body = (const uint8_t *)"body",
                                                     .body_size = i % 5,
-                                                    .seal = i % 2 == 0 ? seal : NULL}};
+                                                    .seal = i % 2 == 0 ? seal : nullptr}};
 
         if (i % 3 == 0) {
             record.as.event.context = (const uint8_t *)"context";
@@ -170,7 +172,7 @@ static struct virtual_disk_image *make_old(const char *to_old, const char *more)
     }
     store->ops->close(store);
     run_sql(disk, to_old);
-    if (more != NULL)
+    if (more != nullptr)
         run_sql(disk, more);
     image = virtual_disk_copy(disk, false);
     assert_non_null(image);
@@ -209,7 +211,7 @@ static void crash_at_every_operation(const char *to_old, const struct migration 
 {
     static const enum virtual_damage damages[] = {VIRTUAL_DAMAGE_NONE, VIRTUAL_DAMAGE_LOST,
                                                   VIRTUAL_DAMAGE_TORN, VIRTUAL_DAMAGE_SHUFFLED};
-    struct virtual_disk_image *image = make_old(to_old, NULL);
+    struct virtual_disk_image *image = make_old(to_old, nullptr);
     unsigned crashes = 0;
     unsigned old = 0;
     bool crashed = true;
@@ -247,67 +249,59 @@ static void crash_at_every_operation(const char *to_old, const struct migration 
             virtual_disk_destroy(disk);
         }
     }
-    migration_replace(NULL, 0);
+    migration_replace(nullptr, 0);
     virtual_disk_image_destroy(image);
     print_message("migration: %u crashes, %u left the old tables and %u the new\n", crashes, old,
                   crashes - old);
     assert_true(old > 0 && old < crashes);
 }
 
-static void test_crash_at_every_operation(void **state)
+static void test_crash_at_every_operation(void **)
 {
-    (void)state;
     crash_at_every_operation(to_version_0, steps, COUNT(steps));
 }
 
 /* The steps that were really taken: a file of version 1 had no table of onces, */
-static void test_version_1(void **state)
+static void test_version_1(void **)
 {
-    (void)state;
-    crash_at_every_operation(back_to_version_1, NULL, 0);
+    crash_at_every_operation(back_to_version_1, nullptr, 0);
 }
 
 /* one of version 2 no checksums, */
-static void test_version_2(void **state)
+static void test_version_2(void **)
 {
-    (void)state;
-    crash_at_every_operation(back_to_version_2, NULL, 0);
+    crash_at_every_operation(back_to_version_2, nullptr, 0);
 }
 
 /* and in one of version 3 they were others. */
-static void test_version_3(void **state)
+static void test_version_3(void **)
 {
-    (void)state;
-    crash_at_every_operation(back_to_version_3, NULL, 0);
+    crash_at_every_operation(back_to_version_3, nullptr, 0);
 }
 
 /* Version 4 had no table of entries. */
-static void test_version_4(void **state)
+static void test_version_4(void **)
 {
-    (void)state;
-    crash_at_every_operation(back_to_version_4, NULL, 0);
+    crash_at_every_operation(back_to_version_4, nullptr, 0);
 }
 
 /* Version 5 had no packed rows. */
-static void test_version_5(void **state)
+static void test_version_5(void **)
 {
-    (void)state;
     crash_at_every_operation(
         "PRAGMA user_version = 5; PRAGMA writable_schema = ON; "
         "UPDATE sqlite_schema SET sql = replace(sql, "
         "'    -- From 2^31 on, a number begins a packed set of authors.\n', '')",
-        NULL, 0);
+        nullptr, 0);
 }
 
-static int find_entry(void *context, const struct gossip_entry *entry)
+static int find_entry(void *, const struct gossip_entry *)
 {
-    (void)context;
-    (void)entry;
     return 1;
 }
 
 /* The early form of version 5 had another index of keys, which must go. */
-static void test_early_version_5(void **state)
+static void test_early_version_5(void **)
 {
     struct virtual_disk_image *image =
         make_old("DROP INDEX onces_by_delivery; INSERT INTO entries VALUES (1, x'01', x'02', 0); "
@@ -320,11 +314,10 @@ static void test_early_version_5(void **state)
     struct gossip_table *table;
     char explanation[512];
 
-    (void)state;
     require_whole(disk, "early version 5");
     assert_int_equal(open_store(disk, explanation, &store), GOSSIP_OK);
     table = gossip_store_table(store);
-    assert_int_equal(table->ops->scan(table, 1, (const uint8_t *)"", 0, find_entry, NULL), 0);
+    assert_int_equal(table->ops->scan(table, 1, (const uint8_t *)"", 0, find_entry, nullptr), 0);
     store->ops->close(store);
     virtual_disk_destroy(disk);
     virtual_disk_image_destroy(image);
@@ -341,17 +334,17 @@ static void refuse(const char *more, const struct migration *way, size_t count, 
 
     migration_replace(way, count);
     assert_int_equal(open_store(disk, explanation, &store), expected);
-    if (strstr(explanation, part) == NULL)
+    if (strstr(explanation, part) == nullptr)
         fail_msg("\"%s\" does not say \"%s\"", explanation, part);
     migration_replace(steps, COUNT(steps));
     if (expected != GOSSIP_ERR_FOREIGN)
         require_whole(disk, "after the refusal");
-    migration_replace(NULL, 0);
+    migration_replace(nullptr, 0);
     virtual_disk_destroy(disk);
     virtual_disk_image_destroy(image);
 }
 
-static void test_refusals(void **state)
+static void test_refusals(void **)
 {
     const struct migration too_little[] = {{0, "ALTER TABLE facts RENAME TO meta"},
                                            {1, to_version_2},
@@ -361,27 +354,25 @@ static void test_refusals(void **state)
                                            {5, ""}};
     static const struct migration nowhere[] = {{0, ""}};
 
-    (void)state;
-    refuse(NULL, NULL, 0, GOSSIP_ERR_DAMAGED, "no version that ever was");
-    refuse(NULL, nowhere, COUNT(nowhere), GOSSIP_ERR_DAMAGED, "nothing leads on from version 1");
-    refuse(NULL, too_little, COUNT(too_little), GOSSIP_ERR_DAMAGED, "is not as it must be");
-    refuse(NULL, no_way, COUNT(no_way), GOSSIP_ERR_DAMAGED, "opening failed");
+    refuse(nullptr, nullptr, 0, GOSSIP_ERR_DAMAGED, "no version that ever was");
+    refuse(nullptr, nowhere, COUNT(nowhere), GOSSIP_ERR_DAMAGED, "nothing leads on from version 1");
+    refuse(nullptr, too_little, COUNT(too_little), GOSSIP_ERR_DAMAGED, "is not as it must be");
+    refuse(nullptr, no_way, COUNT(no_way), GOSSIP_ERR_DAMAGED, "opening failed");
     refuse("CREATE TABLE extra (x)", steps, COUNT(steps), GOSSIP_ERR_FOREIGN, "table extra");
     refuse("PRAGMA user_version = 7", steps, COUNT(steps), GOSSIP_ERR_FOREIGN, "newer version");
 }
 
 /* There is room to open an old store, but none to commit its new tables. It can be read, and saves
  * succeed once there is room. */
-static void test_full_disk(void **state)
+static void test_full_disk(void **)
 {
     const struct gossip_record record = {.kind = GOSSIP_RECORD_META,
                                          .as.meta = {.name = "late", .number = 0}};
-    struct virtual_disk_image *image = make_old(back_to_version_2, NULL);
+    struct virtual_disk_image *image = make_old(back_to_version_2, nullptr);
     struct virtual_disk *disk = disk_with(image, 1);
     struct gossip_store *store;
     char explanation[512] = "";
 
-    (void)state;
     assert_int_equal(open_store(disk, explanation, &store), GOSSIP_OK);
     virtual_disk_set_room(disk, virtual_disk_used(disk));
     for (unsigned i = 0; i < 2; i++) {
@@ -400,14 +391,13 @@ static void test_full_disk(void **state)
 }
 
 /* Else a node that is upgraded on a full disk could never prune. */
-static void test_full_disk_with_a_reserve(void **state)
+static void test_full_disk_with_a_reserve(void **)
 {
     const struct gossip_record record = {.kind = GOSSIP_RECORD_META, .as.meta.name = "late"};
-    struct virtual_disk_image *image = make_old("", NULL);
+    struct virtual_disk_image *image = make_old("", nullptr);
     struct virtual_disk *disk = disk_with(image, 1);
     char explanation[512];
 
-    (void)state;
     for (unsigned is_full = 0; is_full < 2; is_full++) {
         struct gossip_store *store;
         struct gossip_table *table;
@@ -441,13 +431,12 @@ static uint64_t hash_of(const struct virtual_disk *disk)
 
 /* A node whose key the store does not have opens an old store. Nothing of it changes, whether the
  * store was closed or its process was killed. */
-static void test_refusal_by_a_node(void **state)
+static void test_refusal_by_a_node(void **)
 {
     struct gossip_options options = {.size = sizeof(options), .time = gossip_system_time()};
     struct gossip_identity *identities[2];
     struct gossip_cluster *cluster;
 
-    (void)state;
     assert_int_equal(gossip_cluster_create(options.time, &cluster), GOSSIP_OK);
     for (unsigned i = 0; i < 2; i++)
         assert_int_equal(
@@ -460,9 +449,9 @@ static void test_refusal_by_a_node(void **state)
         uint64_t ticket;
         uint64_t hash;
 
-        assert_int_equal(
-            virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_CREATE, NULL, 0, &options.store),
-            GOSSIP_OK);
+        assert_int_equal(virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_CREATE, nullptr, 0,
+                                                 &options.store),
+                         GOSSIP_OK);
         options.identity = identities[0];
         assert_int_equal(gossip_create(&options, &gossip), GOSSIP_OK);
         assert_int_equal(gossip_publish(gossip, "x", 1, &ticket), GOSSIP_OK);
@@ -484,13 +473,13 @@ static void test_refusal_by_a_node(void **state)
         options.identity = identities[0];
         assert_int_equal(open_store(disk, explanation, &options.store), GOSSIP_OK);
         assert_int_equal(gossip_create(&options, &gossip), GOSSIP_OK);
-        assert_int_equal(gossip_verify(gossip, NULL, NULL, NULL), GOSSIP_OK);
+        assert_int_equal(gossip_verify(gossip, nullptr, nullptr, nullptr), GOSSIP_OK);
         gossip_destroy(gossip);
         options.store->ops->close(options.store);
         migration_replace(no_way, COUNT(no_way)); /* It has the new tables now. */
         assert_int_equal(open_store(disk, explanation, &options.store), GOSSIP_OK);
         options.store->ops->close(options.store);
-        migration_replace(NULL, 0);
+        migration_replace(nullptr, 0);
         virtual_disk_destroy(disk);
     }
     for (unsigned i = 0; i < 2; i++)
@@ -500,11 +489,11 @@ static void test_refusal_by_a_node(void **state)
 
 static void run_sql_on_file(const char *path, const char *sql)
 {
-    char *message = NULL;
+    char *message = nullptr;
     sqlite3 *db;
 
     assert_int_equal(sqlite3_open_v2(path, &db, SQLITE_OPEN_READWRITE, "unix"), SQLITE_OK);
-    if (sqlite3_exec(db, sql, NULL, NULL, &message) != SQLITE_OK)
+    if (sqlite3_exec(db, sql, nullptr, nullptr, &message) != SQLITE_OK)
         fail_msg("%s: %s", sql, message);
     assert_int_equal(sqlite3_close(db), SQLITE_OK);
 }
@@ -512,12 +501,12 @@ static void run_sql_on_file(const char *path, const char *sql)
 /* A store with so many events of 300 bytes, and a table of them besides. */
 static void make_large(const char *path, uint64_t events)
 {
-    enum { BATCH = 1000 };
+    constexpr int BATCH = 1000;
     static const uint8_t body[300];
     static struct gossip_record records[BATCH];
     struct gossip_store *store;
 
-    assert_int_equal(gossip_sqlite_open(path, GOSSIP_SQLITE_CREATE, NULL, 0, &store), GOSSIP_OK);
+    assert_int_equal(gossip_sqlite_open(path, GOSSIP_SQLITE_CREATE, nullptr, 0, &store), GOSSIP_OK);
     for (uint64_t i = 0; i < events; i += BATCH) {
         for (uint64_t j = 0; j < BATCH; j++)
             records[j] = (struct gossip_record){.kind = GOSSIP_RECORD_EVENT,
@@ -564,7 +553,7 @@ static int64_t memory_for(uint64_t events)
     if (gossip_sqlite_open(path, GOSSIP_SQLITE_OPEN, explanation, sizeof(explanation), &store) < 0)
         fail_msg("%s", explanation);
     most = sqlite3_memory_highwater(0) - before;
-    migration_replace(NULL, 0);
+    migration_replace(nullptr, 0);
     assert_int_equal(store->ops->follow(store, 0, count_sound, &sound), 0);
     assert_true(sound == events);
     store->ops->close(store);
@@ -575,13 +564,12 @@ static int64_t memory_for(uint64_t events)
 
 /* Memory does not grow with the events, but for some bytes a page in the index of the log.
  * GOSSIP_MIGRATION_EVENTS=1000000 measures more of them. */
-static void test_memory(void **state)
+static void test_memory(void **)
 {
     const char *text = getenv("GOSSIP_MIGRATION_EVENTS");
-    uint64_t events = text == NULL ? 100000 : strtoull(text, NULL, 10);
+    uint64_t events = text == nullptr ? 100000 : strtoull(text, nullptr, 10);
     int64_t most = memory_for(events);
 
-    (void)state;
     print_message("%" PRIu64 " events are migrated in %.1f MiB\n", events,
                   (double)most / (1 << 20));
     assert_in_range(most, 1, 8 << 20);
@@ -614,5 +602,5 @@ int main(void)
     sqlite3_initialize(); /* Before the virtual disk does it: test_memory() needs SQLite's counts.
                            */
     virtual_disk_install(1);
-    return cmocka_run_group_tests_name("migration", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("migration", tests, nullptr, nullptr);
 }

@@ -29,9 +29,8 @@ static struct gossip_table *table;
 static struct complaint complaint;
 static struct explanation explanation;
 
-static int count_record(void *context, const struct gossip_record *record)
+static int count_record(void *context, const struct gossip_record *)
 {
-    (void)record;
     ++*(unsigned *)context;
     return 0;
 }
@@ -46,7 +45,7 @@ static bool child_is_refused(void)
         store->ops->read(store, 0, 1, 1, count_record, &count),
         store->ops->follow(store, 0, count_record, &count),
         store->ops->has(store, 0, 1),
-        store->ops->find_once(store, (uint8_t[GOSSIP_ONCE_HASH_SIZE]){0}, count_record, &count),
+        store->ops->find_once(store, (uint8_t[GOSSIP_ONCE_HASH_SIZE]){}, count_record, &count),
         table->ops->scan(table, 1, (const uint8_t *)"", 0, count_entry, &count),
         table->ops->measure(table, &usage),
         table->ops->shrink(table),
@@ -60,15 +59,14 @@ static bool child_is_refused(void)
     return true;
 }
 
-static void test_child_leaves_the_store_alone(void **state)
+static void test_child_leaves_the_store_alone(void **)
 {
     uint64_t reserve;
     uint64_t size;
     pid_t child;
     int status;
 
-    (void)state;
-    assert_int_equal(gossip_sqlite_open("node.db", GOSSIP_SQLITE_CREATE, NULL, 0, &store),
+    assert_int_equal(gossip_sqlite_open("node.db", GOSSIP_SQLITE_CREATE, nullptr, 0, &store),
                      GOSSIP_OK);
     table = gossip_store_table(store);
     table->ops->limit(table, 0);
@@ -95,12 +93,11 @@ static void make_file(const char *path, const char *text, mode_t mode)
 }
 
 /* A lock of another descriptor stands for one of another process. */
-static void test_pin_notices_a_reader(void **state)
+static void test_pin_notices_a_reader(void **)
 {
     static const off_t bytes[] = {0x40000000, 0x40000001, 0x40000000 + 511};
     int pin;
 
-    (void)state;
     make_file("node.db", "", 0600);
     for (size_t i = 0; i < sizeof(bytes) / sizeof(bytes[0]); i++) {
         struct flock lock = {.l_type = F_RDLCK, .l_start = bytes[i], .l_len = 1};
@@ -130,13 +127,12 @@ static uint64_t measure_exports(struct gossip_saver *saver)
     return bytes;
 }
 
-static void test_export_replaces_no_file(void **state)
+static void test_export_replaces_no_file(void **)
 {
     struct gossip_saver *savers[3];
     const char *names[3];
     uint64_t bytes;
 
-    (void)state;
     make_file("store.db", "precious", 0600);
     assert_int_equal(symlink("store.db", "before-floor.part"), 0);
     for (size_t i = 0; i < 3; i++) {
@@ -162,11 +158,10 @@ static void test_export_replaces_no_file(void **state)
         gossip_saver_close(savers[i]);
 }
 
-static void test_export_that_is_not_durable_is_an_error(void **state)
+static void test_export_that_is_not_durable_is_an_error(void **)
 {
     static const uint8_t many[BODY];
 
-    (void)state;
     for (unsigned fault = 0; fault < 5; fault++) {
         struct gossip_saver *saver = begin_export();
         rlim_t before = limit_files(fault < 2 ? 1 : LIMIT);
@@ -205,18 +200,17 @@ static void make_keys(void)
 
 static int read_key(const char *path, bool is_given)
 {
-    struct gossip_cluster *cluster = NULL;
+    struct gossip_cluster *cluster = nullptr;
     int error = node_files_cluster(path, is_given, &complaint, &cluster);
 
     gossip_cluster_destroy(cluster);
     return error;
 }
 
-static void test_key_that_others_can_use_is_refused(void **state)
+static void test_key_that_others_can_use_is_refused(void **)
 {
     static const mode_t modes[] = {0640, 0620, 0610, 0604, 0602, 0601, 0444, 0460, 0540};
 
-    (void)state;
     make_keys();
     for (size_t i = 0; i < sizeof(modes) / sizeof(modes[0]); i++) {
         assert_int_equal(chmod("key", modes[i]), 0);
@@ -232,12 +226,11 @@ static void test_key_that_others_can_use_is_refused(void **state)
     assert_int_equal(read_key(".", true), GOSSIP_ERR_INVALID);
 }
 
-static void test_root_follows_only_harmless_links(void **state)
+static void test_root_follows_only_harmless_links(void **)
 {
     static const char *const names[] = {"cluster.key", "cluster.key.next", "store.db", "clock.json",
                                         "api.sock",    "invitations",      "inviter",  "node.key"};
 
-    (void)state;
     make_keys();
     if (geteuid() != 0 || chown("key", USER, USER) < 0)
         skip(); /* Only root can give files away. */
@@ -258,19 +251,19 @@ static void test_root_follows_only_harmless_links(void **state)
     }
 }
 
-static void test_directory_brings_saver_and_twin(void **state)
+static void test_directory_brings_saver_and_twin(void **)
 {
     const struct gossip_options *options;
     struct gossip_directory *directory;
 
-    (void)state;
     make_keys();
-    assert_int_equal(gossip_directory_open(".", NULL, NULL, 0, &directory), GOSSIP_ERR_NOT_FOUND);
-    assert_int_equal(gossip_sqlite_open(DIRECTORY_STORE, GOSSIP_SQLITE_CREATE, NULL, 0, &store),
+    assert_int_equal(gossip_directory_open(".", nullptr, nullptr, 0, &directory),
+                     GOSSIP_ERR_NOT_FOUND);
+    assert_int_equal(gossip_sqlite_open(DIRECTORY_STORE, GOSSIP_SQLITE_CREATE, nullptr, 0, &store),
                      GOSSIP_OK);
     gossip_store_close(store);
-    store = NULL;
-    assert_int_equal(gossip_directory_open(".", NULL, NULL, 0, &directory), GOSSIP_OK);
+    store = nullptr;
+    assert_int_equal(gossip_directory_open(".", nullptr, nullptr, 0, &directory), GOSSIP_OK);
     options = &gossip_directory_node(directory)->options;
     assert_non_null(options->saver);
     assert_true(host_is_restorable(gossip_directory_node(directory)));
@@ -290,5 +283,5 @@ int main(void)
     };
 
     virtual_disk_install(1);
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -17,15 +17,15 @@
 #include "gossip/gossip.h"
 #include "gossip/store.h"
 
-enum { USER = 65534, GROUP = 65533 };
+constexpr int USER = 65534;
+constexpr int GROUP = 65533;
 
 static char directory[64];
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-    (void)state;
     snprintf(directory, sizeof(directory), "/tmp/gossip-owner-XXXXXX");
-    return mkdtemp(directory) == NULL;
+    return mkdtemp(directory) == nullptr;
 }
 
 /* Calls visit for each file; directory is left as it is. */
@@ -35,7 +35,7 @@ static void for_each(void (*visit)(const char *path))
     const struct dirent *entry;
 
     assert_non_null(entries);
-    while ((entry = readdir(entries)) != NULL) {
+    while ((entry = readdir(entries)) != nullptr) {
         char path[512];
 
         snprintf(path, sizeof(path), "%s/%s", directory, entry->d_name);
@@ -64,9 +64,8 @@ static void require_given(const char *path)
         fail_msg("%s belongs to %u:%u", path, (unsigned)status.st_uid, (unsigned)status.st_gid);
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-    (void)state;
     for_each(remove_file);
     return rmdir(directory);
 }
@@ -81,13 +80,13 @@ static void save(struct gossip_store *store, uint64_t number)
 
 static int open_sqlite(const char *path, bool create, struct gossip_store **ret_store)
 {
-    return gossip_sqlite_open(path, create ? GOSSIP_SQLITE_CREATE : GOSSIP_SQLITE_OPEN, NULL, 0,
+    return gossip_sqlite_open(path, create ? GOSSIP_SQLITE_CREATE : GOSSIP_SQLITE_OPEN, nullptr, 0,
                               ret_store);
 }
 
 static int open_file(const char *path, bool create, struct gossip_store **ret_store)
 {
-    return gossip_file_open(path, create ? GOSSIP_FILE_CREATE : GOSSIP_FILE_OPEN, NULL, 0,
+    return gossip_file_open(path, create ? GOSSIP_FILE_CREATE : GOSSIP_FILE_OPEN, nullptr, 0,
                             ret_store);
 }
 
@@ -123,20 +122,18 @@ static void check_store(int (*open_store)(const char *path, bool create,
     for_each(require_given);
 }
 
-static void test_sqlite(void **state)
+static void test_sqlite(void **)
 {
-    (void)state;
     check_store(open_sqlite);
 }
 
-static void test_file(void **state)
+static void test_file(void **)
 {
-    (void)state;
     check_store(open_file);
 }
 
 /* A link to something else that somebody has put where a file is to be made is not given away. */
-static void test_links(void **state)
+static void test_links(void **)
 {
     const struct owner owner = {.is_known = true, .user = USER, .group = GROUP};
     struct stat status;
@@ -144,7 +141,6 @@ static void test_links(void **state)
     char path[128];
     int file;
 
-    (void)state;
     if (geteuid() != 0)
         skip();
     snprintf(target, sizeof(target), "%s/target", directory);
@@ -171,5 +167,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_links, set_up, tear_down),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -17,13 +17,11 @@
 #include <stdlib.h>
 #include <cmocka.h>
 
-enum {
-    RESTARTS = 1000000, /* Or as many as GOSSIP_TEST_RESTARTS tells. */
-    SQLITE_SHARE = 40,  /* One in so many over SQLite, and each of them is looked at. */
-    LOOKS = 10,
-    AUTHORS = 6,
-    SECOND_MS = 1000,
-};
+constexpr int RESTARTS = 1000000; /* Or as many as GOSSIP_TEST_RESTARTS tells. */
+constexpr int SQLITE_SHARE = 40;  /* One in so many over SQLite, and each of them is looked at. */
+constexpr int LOOKS = 10;
+constexpr int AUTHORS = 6;
+constexpr int SECOND_MS = 1000;
 
 static struct gossip_stats stats_of(struct world *world)
 {
@@ -155,7 +153,7 @@ static uint64_t reads_of_a_start(struct world *world, uint64_t *ret_events)
 /* D23: a node that starts and meets its peers looks at each author's newest event, however many
  * there are. What more it reads are the pages by which the tables have become deeper: one for each
  * author and table at most. */
-static void test_start_depends_on_authors(void **state)
+static void test_start_depends_on_authors(void **)
 {
     struct world_options options = {.seed = 1,
                                     .nodes = AUTHORS,
@@ -171,7 +169,6 @@ static void test_start_depends_on_authors(void **state)
     uint64_t few_reads;
     uint64_t many_reads;
 
-    (void)state;
     tell_all(world, 50);
     few_reads = reads_of_a_start(world, &few);
     tell_all(world, 950);
@@ -188,23 +185,21 @@ static void test_start_depends_on_authors(void **state)
 static uint64_t how_many(void)
 {
     const char *fewer = getenv("GOSSIP_TEST_RESTARTS");
-    uint64_t restarts = fewer == NULL ? RESTARTS : strtoull(fewer, NULL, 10);
+    uint64_t restarts = fewer == nullptr ? RESTARTS : strtoull(fewer, nullptr, 10);
 
     assert_true(restarts >= (uint64_t)LOOKS * SQLITE_SHARE);
     return restarts;
 }
 
-static void test_a_million_restarts(void **state)
+static void test_a_million_restarts(void **)
 {
     uint64_t restarts = how_many();
 
-    (void)state;
     restart_often(WORLD_MEMORY, restarts, restarts / LOOKS);
 }
 
-static void test_restarts_over_sqlite(void **state)
+static void test_restarts_over_sqlite(void **)
 {
-    (void)state;
     restart_often(WORLD_SQLITE, how_many() / SQLITE_SHARE, 1);
 }
 
@@ -216,5 +211,5 @@ int main(void)
         cmocka_unit_test(test_start_depends_on_authors),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -10,13 +10,15 @@
 #include "store/sqlite/sqlite.h"
 #include "store/virtual/virtual_disk.h"
 
-enum { EVENTS = 120, KEPT = 20, BODY = 3000 };
+constexpr int EVENTS = 120;
+constexpr int KEPT = 20;
+constexpr int BODY = 3000;
 
 static struct gossip_store *open_store(struct virtual_disk *disk, enum gossip_sqlite_mode mode)
 {
     struct gossip_store *store;
 
-    assert_int_equal(virtual_disk_open_store(disk, "node.db", mode, NULL, 0, &store), GOSSIP_OK);
+    assert_int_equal(virtual_disk_open_store(disk, "node.db", mode, nullptr, 0, &store), GOSSIP_OK);
     return store;
 }
 
@@ -59,9 +61,8 @@ static int check_event(void *context, const struct gossip_record *record)
     return GOSSIP_OK;
 }
 
-static void refuse_fault(void *context, const char *fault)
+static void refuse_fault(void *, const char *fault)
 {
-    (void)context;
     fail_msg("%s", fault);
 }
 
@@ -72,7 +73,7 @@ static void check_whole(struct virtual_disk *disk)
 
     assert_int_equal(store->ops->follow(store, 0, check_event, &last), GOSSIP_OK);
     assert_int_equal(last, EVENTS);
-    assert_int_equal(gossip_sqlite_check(store, refuse_fault, NULL), GOSSIP_OK);
+    assert_int_equal(gossip_sqlite_check(store, refuse_fault, nullptr), GOSSIP_OK);
     store->ops->close(store);
 }
 
@@ -120,15 +121,13 @@ static void crash_everywhere(int (*work)(struct gossip_store *store))
     virtual_disk_image_destroy(image);
 }
 
-static void test_crash_while_shrinking(void **state)
+static void test_crash_while_shrinking(void **)
 {
-    (void)state;
     crash_everywhere(shrink);
 }
 
-static void test_crash_while_compacting(void **state)
+static void test_crash_while_compacting(void **)
 {
-    (void)state;
     crash_everywhere(sqlite_store_compact);
 }
 
@@ -140,5 +139,5 @@ int main(void)
     };
 
     virtual_disk_install(1);
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

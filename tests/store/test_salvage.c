@@ -14,14 +14,16 @@
 #include <unistd.h>
 #include <cmocka.h>
 
-enum { EVENTS = 300, FILE_MAX = 1 << 20, PAGE = 4096 };
+constexpr int EVENTS = 300;
+constexpr int FILE_MAX = 1 << 20;
+constexpr int PAGE = 4096;
 
 static char directory[] = "/tmp/gossip-salvage-XXXXXX";
 static char path[64];
 static uint8_t bytes[FILE_MAX];
 static size_t size;
 
-enum { TEXT_SIZE = 24 };
+constexpr int TEXT_SIZE = 24;
 
 /* The payload of event i. */
 static void write_text(unsigned i, char ret_text[TEXT_SIZE])
@@ -29,7 +31,7 @@ static void write_text(unsigned i, char ret_text[TEXT_SIZE])
     snprintf(ret_text, TEXT_SIZE, "<event-%05u>", i);
 }
 
-static int make_store(void **state)
+static int make_store(void **)
 {
     struct gossip_options options = {.size = sizeof(options), .time = gossip_system_time()};
     struct gossip_identity *identity;
@@ -39,12 +41,11 @@ static int make_store(void **state)
     uint64_t ticket;
     FILE *file;
 
-    (void)state;
     assert_non_null(mkdtemp(directory));
     snprintf(path, sizeof(path), "%s/store", directory);
     assert_int_equal(gossip_cluster_create(options.time, &cluster), GOSSIP_OK);
     assert_int_equal(gossip_identity_create(cluster, "n1", 0, options.time, &identity), GOSSIP_OK);
-    assert_int_equal(gossip_sqlite_open(path, GOSSIP_SQLITE_CREATE, NULL, 0, &store), GOSSIP_OK);
+    assert_int_equal(gossip_sqlite_open(path, GOSSIP_SQLITE_CREATE, nullptr, 0, &store), GOSSIP_OK);
     options.store = store;
     options.identity = identity;
     assert_int_equal(gossip_create(&options, &gossip), GOSSIP_OK);
@@ -67,22 +68,19 @@ static int make_store(void **state)
     return 0;
 }
 
-static int remove_store(void **state)
+static int remove_store(void **)
 {
     char lock[80];
 
-    (void)state;
-    gossip_store_remove(path, NULL, 0);
+    gossip_store_remove(path, nullptr, 0);
     snprintf(lock, sizeof(lock), "%s.lock", path);
     unlink(lock);
     assert_int_equal(rmdir(directory), 0);
     return 0;
 }
 
-static int pass_over(void *context, const struct gossip_record *record)
+static int pass_over(void *, const struct gossip_record *)
 {
-    (void)context;
-    (void)record;
     return 0;
 }
 
@@ -100,17 +98,16 @@ static struct gossip_salvaged salvage_with(gossip_record_visit *visit, void *con
 
 static struct gossip_salvaged salvage(void)
 {
-    return salvage_with(pass_over, NULL);
+    return salvage_with(pass_over, nullptr);
 }
 
-static void test_description_of_tables(void **state)
+static void test_description_of_tables(void **)
 {
     static const char start[] = "CREATE TABLE events";
     const uint8_t *text = memmem(bytes, size, start, sizeof(start) - 1);
     size_t flips = 0;
     size_t hidden = 0;
 
-    (void)state;
     assert_non_null(text);
     assert_int_equal(salvage().events, EVENTS);
     for (size_t i = (size_t)(text - bytes); bytes[i] >= ' ' || bytes[i] == '\n'; i++) {
@@ -164,14 +161,13 @@ static uint8_t *number_at(size_t place)
 
 /* A page of events cannot be read, and a flipped bit has changed the number of a row near it. All
  * events of the other pages are found, each once, in the order of deliveries. */
-static void test_number_beside_an_unreadable_page(void **state)
+static void test_number_beside_an_unreadable_page(void **)
 {
     static uint8_t lost[PAGE];
     unsigned first = EVENTS / 2;
     unsigned last;
     uint8_t *page;
 
-    (void)state;
     while (place_of(first - 1) / PAGE == place_of(first) / PAGE)
         first++;
     for (last = first; place_of(last + 1) / PAGE == place_of(first) / PAGE;)
@@ -216,12 +212,11 @@ static int expect_order(void *context, const struct gossip_record *record)
 
 /* One page of the file is all zeros: every event of the other pages is found, whatever the page was
  * for. */
-static void test_each_page(void **state)
+static void test_each_page(void **)
 {
     static uint8_t kept[PAGE];
     size_t inner = 0;
 
-    (void)state;
     for (size_t page = 0; page < size; page += PAGE) {
         struct gossip_salvaged found;
         uint64_t last = 0;
@@ -253,12 +248,11 @@ static int take_author(void *context, const struct gossip_record *record)
 }
 
 /* A bit of an author's number has flipped. Its events still belong to it. */
-static void test_number_of_an_author(void **state)
+static void test_number_of_an_author(void **)
 {
     uint8_t author[GOSSIP_KEY_SIZE + GOSSIP_EPOCH_SIZE];
     const uint8_t *found;
 
-    (void)state;
     salvage_with(take_author, author);
     found = memmem(bytes, size, author, sizeof(author));
     assert_non_null(found);
@@ -273,14 +267,14 @@ static void test_number_of_an_author(void **state)
 }
 
 /* Whatever bytes are damaged, salvage comes to an end, and shows no event again and again. */
-static void test_any_bytes(void **state)
+static void test_any_bytes(void **)
 {
-    enum { ROUNDS = 200, CHANGES = 30 };
+    const unsigned long ROUNDS = 200;
+    constexpr int CHANGES = 30;
     static uint8_t sound[FILE_MAX];
     const char *text = getenv("GOSSIP_TEST_ROUNDS");
-    unsigned long rounds = text == NULL ? ROUNDS : strtoul(text, NULL, 10);
+    unsigned long rounds = text == nullptr ? ROUNDS : strtoul(text, nullptr, 10);
 
-    (void)state;
     memcpy(sound, bytes, size);
     for (unsigned long round = 0; round < rounds; round++) {
         srandom((unsigned)round);
@@ -296,12 +290,11 @@ static void test_any_bytes(void **state)
 }
 
 /* A bit of the file's header has flipped. */
-static void test_header(void **state)
+static void test_header(void **)
 {
     struct gossip_salvaged found;
     uint64_t last;
 
-    (void)state;
     for (size_t bit = 0; bit < 8 * 100; bit++) {
         bytes[bit / 8] ^= (uint8_t)(1 << bit % 8);
         last = 0;

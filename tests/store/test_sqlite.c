@@ -106,7 +106,7 @@ static void test_sync_is_on_again_after_a_deferred_one(void **state)
     sqlite_store_set_waiter(store, sync_at_once, &waits);
     assert_int_equal(save_event(store, 1), GOSSIP_OK);
     assert_int_equal(waits, 1);
-    assert_int_equal(sqlite3_prepare_v2(opened, "PRAGMA synchronous", -1, &setting, NULL), 0);
+    assert_int_equal(sqlite3_prepare_v2(opened, "PRAGMA synchronous", -1, &setting, nullptr), 0);
     assert_int_equal(sqlite3_step(setting), SQLITE_ROW);
     assert_int_equal(sqlite3_column_int(setting, 0), 2); /* FULL */
     sqlite3_finalize(setting);
@@ -124,7 +124,7 @@ static void test_total_changes(void **state)
     assert_true(sqlite_store_total_changes(store) == before + 2);
     arm(CHANGES, 0, SQLITE_OK);
     assert_int_equal(store->ops->save(store, records, 1), GOSSIP_OK);
-    assert_int_equal(store->ops->save(store, NULL, 0), GOSSIP_OK);
+    assert_int_equal(store->ops->save(store, nullptr, 0), GOSSIP_OK);
     assert_true(count_events(store) == 1);
     assert_true(sqlite_store_total_changes(store) == before + 2);
     assert_int_equal(disk.count, 0); /* What is there already costs nothing. */
@@ -152,10 +152,12 @@ static void test_log_is_bounded(void **state)
 /* What an event of 200 bytes with a seal takes on the disk, all in all. */
 static void test_size_of_an_event(void **state)
 {
-    enum { EVENTS = 20000, AUTHORS = 5, BATCH = 100 };
+    constexpr int EVENTS = 20000;
+    constexpr int AUTHORS = 5;
+    constexpr int BATCH = 100;
     struct place *place = *state;
     struct gossip_store *store = open_store(place, GOSSIP_SQLITE_CREATE);
-    uint64_t seqs[AUTHORS] = {0};
+    uint64_t seqs[AUTHORS] = {};
     off_t empty = size_of(place->path);
     off_t size;
 
@@ -185,11 +187,11 @@ static int in_process(const char *verb, struct place *place)
     pid_t child;
     int status;
 
-    fflush(NULL);
+    fflush(nullptr);
     child = fork();
     assert_true(child >= 0);
     if (child == 0) {
-        execl("/proc/self/exe", "test_sqlite", verb, place->path, (char *)NULL);
+        execl("/proc/self/exe", "test_sqlite", verb, place->path, (char *)nullptr);
         _exit(99);
     }
     assert_int_equal(waitpid(child, &status, 0), child);
@@ -209,7 +211,7 @@ static int open_in_process(struct place *place)
         char pid[32];
 
         snprintf(pid, sizeof(pid), "process %ld:", (long)getppid());
-        if (strstr(place->explanation, pid) == NULL)
+        if (strstr(place->explanation, pid) == nullptr)
             return 100;
     }
     return -error;
@@ -222,7 +224,7 @@ static int query_in_process(struct place *place)
     int code = sqlite3_open_v2(place->path, &db, SQLITE_OPEN_READWRITE, "unix");
 
     if (code == SQLITE_OK)
-        code = sqlite3_exec(db, "SELECT count(*) FROM events", NULL, NULL, NULL);
+        code = sqlite3_exec(db, "SELECT count(*) FROM events", nullptr, nullptr, nullptr);
     sqlite3_close(db);
     return code & 0xff;
 }
@@ -240,7 +242,7 @@ static int try_in_process(struct place *place)
 
 static int remove_in_process(struct place *place)
 {
-    return -gossip_store_remove(place->path, NULL, 0);
+    return -gossip_store_remove(place->path, nullptr, 0);
 }
 
 static const struct {
@@ -313,7 +315,7 @@ static void test_program_reads_its_own_store(void **state)
         store = open_store(place, GOSSIP_SQLITE_OPEN);
         assert_int_equal(count_events(store), 2);
         close_store(store);
-        assert_int_equal(gossip_store_remove(place->path, NULL, 0), GOSSIP_OK);
+        assert_int_equal(gossip_store_remove(place->path, nullptr, 0), GOSSIP_OK);
     }
 }
 
@@ -424,8 +426,8 @@ static void test_reader_while_opening(void **state)
     assert_int_equal(in_child(die_with_store, place), 0);
     assert_int_equal(sqlite3_open_v2(place->path, &reader, SQLITE_OPEN_READWRITE, "unix"),
                      SQLITE_OK);
-    assert_int_equal(sqlite3_prepare_v2(reader, "SELECT count(*) FROM log", -1, &statement, NULL),
-                     SQLITE_OK);
+    assert_int_equal(
+        sqlite3_prepare_v2(reader, "SELECT count(*) FROM log", -1, &statement, nullptr), SQLITE_OK);
     assert_int_equal(sqlite3_step(statement), SQLITE_ROW);
     assert_int_equal(sqlite3_column_int(statement, 0), 1);
     before = look_at_files(place);
@@ -451,10 +453,10 @@ static uint64_t fingerprint(const struct place *place)
         FILE *file = fopen(beside(place, endings[i]), "r");
         int byte;
 
-        hash = (hash ^ (uint64_t)(file != NULL)) * UINT64_C(0x100000001b3);
-        while (file != NULL && (byte = fgetc(file)) != EOF)
+        hash = (hash ^ (uint64_t)(file != nullptr)) * UINT64_C(0x100000001b3);
+        while (file != nullptr && (byte = fgetc(file)) != EOF)
             hash = (hash ^ (uint64_t)byte) * UINT64_C(0x100000001b3);
-        if (file != NULL)
+        if (file != nullptr)
             fclose(file);
     }
     return hash;
@@ -473,10 +475,10 @@ static void write_file(const char *path, const void *data, size_t size)
 static void assert_refused(struct place *place, int error, const char *expected)
 {
     uint64_t before = fingerprint(place);
-    struct gossip_store *store = NULL;
+    struct gossip_store *store = nullptr;
     int found = try_open(place, GOSSIP_SQLITE_OPEN, &store);
 
-    if (found != error || strstr(place->explanation, expected) == NULL)
+    if (found != error || strstr(place->explanation, expected) == nullptr)
         fail_msg("%d \"%s\" instead of %d \"%s\"", found, place->explanation, error, expected);
     assert_null(store);
     assert_non_null(strstr(place->explanation, "store.db")); /* Where. */
@@ -581,7 +583,7 @@ static void test_files_that_were_cut_off(void **state)
         assert_int_equal(truncate(place->path, sizes[i]), 0);
         error = try_open(place, GOSSIP_SQLITE_OPEN, &store);
         if (error == GOSSIP_OK) { /* The loss shows where it is read. */
-            struct tally tally = {0};
+            struct tally tally = {};
 
             error = store->ops->load(store, tally_visit, &tally);
             if (error == GOSSIP_OK)
@@ -619,9 +621,10 @@ static void test_refusal_leaves_the_log(void **state)
         /* A log that was not copied into the database, as after a crash. */
         assert_int_equal(sqlite3_open_v2(place->path, &db, SQLITE_OPEN_READWRITE, "unix"),
                          SQLITE_OK);
-        sqlite3_db_config(db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
-        assert_int_equal(sqlite3_exec(db, "INSERT INTO meta VALUES ('m', 1)", NULL, NULL, NULL),
-                         SQLITE_OK);
+        sqlite3_db_config(db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr);
+        assert_int_equal(
+            sqlite3_exec(db, "INSERT INTO meta VALUES ('m', 1)", nullptr, nullptr, nullptr),
+            SQLITE_OK);
         snprintf(copy, sizeof(copy), "%s-shm", place->path);
         sqlite3_close(db);
         unlink(copy);
@@ -664,7 +667,7 @@ static void test_creating(void **state)
         gossip_sqlite_open(place->path, GOSSIP_SQLITE_CREATE, place->explanation, 4, &store),
         GOSSIP_ERR_NOT_FOUND);
     assert_int_equal(strlen(place->explanation), 3);
-    assert_int_equal(gossip_sqlite_open(place->path, GOSSIP_SQLITE_CREATE, NULL, 0, &store),
+    assert_int_equal(gossip_sqlite_open(place->path, GOSSIP_SQLITE_CREATE, nullptr, 0, &store),
                      GOSSIP_ERR_NOT_FOUND);
 }
 
@@ -739,5 +742,5 @@ int main(int count, char **arguments)
                 return verbs[i].run(&place);
         return 98;
     }
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -112,7 +112,7 @@ static void test_events_that_are_not_as_they_were_saved(void **state)
 
     for (size_t i = 0; i < COUNT(cases); i++) {
         struct gossip_store *store = open_store(place, GOSSIP_SQLITE_CREATE);
-        unsigned counts[2] = {0};
+        unsigned counts[2] = {};
 
         for (uint64_t j = 1; j <= 3; j++)
             assert_int_equal(save_event(store, j), GOSSIP_OK);
@@ -134,7 +134,7 @@ static void count_line(void *context, const char *line)
 {
     unsigned *count = context;
 
-    if (strstr(line, "context of an event that is not there: ") != NULL)
+    if (strstr(line, "context of an event that is not there: ") != nullptr)
         ++*count;
 }
 
@@ -167,7 +167,7 @@ static void test_contexts_without_events(void **state)
 /* Whatever byte of the file is wrong, nothing crashes, and what is found wrong is called that. */
 static void test_wrong_bytes(void **state)
 {
-    enum { STRIDE = 29 };
+    constexpr int STRIDE = 29;
     struct place *place = *state;
     struct gossip_store *store = open_store(place, GOSSIP_SQLITE_CREATE);
     unsigned found = 0;
@@ -216,5 +216,5 @@ int main(void)
     };
 
     install_faults();
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

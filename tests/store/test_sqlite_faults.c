@@ -86,7 +86,7 @@ static void test_failed_writes_stop_the_store(void **state)
             assert_int_equal(error, GOSSIP_ERR_IO);
             assert_non_null(strstr(store->ops->explain(store), "unknown"));
             assert_int_equal(save_event(store, events + 1), GOSSIP_ERR_IO);
-            assert_int_equal(store->ops->save(store, NULL, 0), GOSSIP_ERR_IO);
+            assert_int_equal(store->ops->save(store, nullptr, 0), GOSSIP_ERR_IO);
             assert_int_equal(disk.failures, 1); /* The disk was not asked again. */
             disarm();
             close_store(store);
@@ -143,14 +143,14 @@ static void test_full_disk_at_opening(void **state)
         store = open_store(place, GOSSIP_SQLITE_OPEN);
         assert_true(disk.failures > 0);
         assert_true(count_events(store) == 1);
-        assert_int_equal(store->ops->save(store, NULL, 0), GOSSIP_ERR_FULL);
+        assert_int_equal(store->ops->save(store, nullptr, 0), GOSSIP_ERR_FULL);
         assert_int_equal(save_event(store, 2), GOSSIP_ERR_FULL);
         assert_non_null(strstr(store->ops->explain(store), "make room"));
         close_store(store); /* The log stays as it is: the database is not to be ahead of it. */
         store = open_store(place, GOSSIP_SQLITE_OPEN);
         assert_true(count_events(store) == 1);
         disarm();
-        assert_int_equal(store->ops->save(store, NULL, 0), GOSSIP_OK);
+        assert_int_equal(store->ops->save(store, nullptr, 0), GOSSIP_OK);
         assert_int_equal(save_event(store, 2), GOSSIP_OK);
         assert_true(count_events(store) == 2);
         close_store(store);
@@ -243,7 +243,7 @@ static void test_failed_reads(void **state)
         uint64_t shown = 0;
         int error;
 
-        store = NULL;
+        store = nullptr;
         arm(READ, place_of_failure, SQLITE_IOERR_READ);
         error = try_open(place, GOSSIP_SQLITE_OPEN, &store);
         if (error == GOSSIP_OK)
@@ -257,7 +257,7 @@ static void test_failed_reads(void **state)
         assert_int_equal(error, GOSSIP_ERR_IO);
         failures++;
         disarm();
-        if (store == NULL) {
+        if (store == nullptr) {
             assert_non_null(strstr(place->explanation, "try again"));
             assert_null(strstr(place->explanation, "recover"));
             continue;
@@ -270,9 +270,8 @@ static void test_failed_reads(void **state)
     assert_true(failures > 10);
 }
 
-static void count_faults(void *context, const char *line)
+static void count_faults(void *context, const char *)
 {
-    (void)line;
     (*(unsigned *)context)++;
 }
 
@@ -362,7 +361,8 @@ static void test_no_memory_to_save(void **state)
  * is wanted when a large commit has been written and synced: it is there after a restart. */
 static void test_no_memory_after_the_commit(void **state)
 {
-    enum { EVENTS = 17, INDEX_PAGE = 32768 };
+    constexpr int EVENTS = 17;
+    constexpr int INDEX_PAGE = 32768;
     struct place *place = *state;
     struct gossip_store *store = open_store(place, GOSSIP_SQLITE_CREATE);
     struct gossip_record records[2 * EVENTS];
@@ -463,7 +463,7 @@ static int fill_file_system(struct place *place)
     int descriptor;
     int error;
 
-    if (unshare(CLONE_NEWNS) < 0 || mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
+    if (unshare(CLONE_NEWNS) < 0 || mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) < 0 ||
         mount("tmpfs", place->directory, "tmpfs", 0, "size=512k") < 0)
         return CANNOT_RUN;
     snprintf(ballast, sizeof(ballast), "%s/ballast", place->directory);
@@ -494,7 +494,7 @@ static int fill_file_system(struct place *place)
         return 9;
     store->ops->close(store);
     /* And the same file, read-only. */
-    if (mount(NULL, place->directory, NULL, MS_REMOUNT | MS_RDONLY, NULL) < 0)
+    if (mount(nullptr, place->directory, nullptr, MS_REMOUNT | MS_RDONLY, nullptr) < 0)
         return CANNOT_RUN;
     return try_open(place, GOSSIP_SQLITE_OPEN, &store) == GOSSIP_ERR_PERMISSION ? 0 : 10;
 }
@@ -538,14 +538,14 @@ static void test_file_limit(void **state)
     close_store(open_store(place, GOSSIP_SQLITE_OPEN));
 }
 
-enum { CRASH_EVENTS = 8 };
+constexpr int CRASH_EVENTS = 8;
 
 /* Makes a store if there is none, saves events until there are CRASH_EVENTS, and closes it; tells
  * through descriptor of each save that has returned. */
 static void live(struct place *place, int descriptor)
 {
     struct gossip_store *store;
-    struct tally tally = {0};
+    struct tally tally = {};
     int error = try_open(place, GOSSIP_SQLITE_OPEN, &store);
 
     if (error == GOSSIP_ERR_NOT_FOUND)
@@ -572,7 +572,7 @@ static bool live_and_die(struct place *place, unsigned kill_at, bool torn, uint6
     int status;
 
     assert_int_equal(pipe(pipes), 0);
-    fflush(NULL);
+    fflush(nullptr);
     child = fork();
     assert_true(child >= 0);
     if (child == 0) {
@@ -659,5 +659,5 @@ int main(void)
     };
 
     install_faults();
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

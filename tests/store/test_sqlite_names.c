@@ -85,7 +85,7 @@ static void a_removed_directory_is_no_loss_by_any_path(void **state)
     struct gossip_store *store;
 
     snprintf(path, sizeof(path), "%s/.//store", place->directory);
-    assert_int_equal(gossip_sqlite_open(path, GOSSIP_SQLITE_CREATE, NULL, 0, &store), GOSSIP_OK);
+    assert_int_equal(gossip_sqlite_open(path, GOSSIP_SQLITE_CREATE, nullptr, 0, &store), GOSSIP_OK);
     remove_files(place);
     assert_int_equal(rmdir(place->directory), 0);
     assert_int_equal(save_event(store, 1), GOSSIP_OK);
@@ -111,7 +111,7 @@ static void a_node_without_a_transport_waits_for_its_rescue(void **state)
     for (int is_lost = 0; is_lost < 2; is_lost++) {
         if (is_lost)
             assert_true(unlink(place->path) == 0 && mkdir(beside(place, ".rescued"), 0700) == 0);
-        assert_int_equal(gossip_publish(gossip, "x", 1, &(uint64_t){0}), GOSSIP_OK);
+        assert_int_equal(gossip_publish(gossip, "x", 1, &(uint64_t){}), GOSSIP_OK);
         assert_int_equal(gossip_run(gossip), GOSSIP_OK);
         assert_int_equal(gossip_result_pop(gossip, &result), 1);
         assert_int_equal(result.error, is_lost ? GOSSIP_ERR_IO : GOSSIP_OK);
@@ -127,7 +127,7 @@ static void a_node_without_a_transport_waits_for_its_rescue(void **state)
 /* Neither change may look like a loss, and a real loss must still be noticed. */
 static int live_as_daemon(struct place *place)
 {
-    enum { NOBODY = 65534 };
+    constexpr int NOBODY = 65534;
     struct gossip_store *store = store_with_events(place);
 
     if (chroot(place->directory) != 0 || chdir("/") != 0 || seteuid(NOBODY) != 0)
@@ -161,5 +161,5 @@ int main(void)
         TEST(a_daemon_may_change_its_root_and_user),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

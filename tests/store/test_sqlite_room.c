@@ -34,8 +34,8 @@ static struct explanation explanation;
 static void open_store(const char *name, enum gossip_sqlite_mode mode)
 {
     gossip_store_close(store);
-    store = NULL;
-    assert_int_equal(virtual_disk_open_store(disk, name, mode, NULL, 0, &store), GOSSIP_OK);
+    store = nullptr;
+    assert_int_equal(virtual_disk_open_store(disk, name, mode, nullptr, 0, &store), GOSSIP_OK);
     table = gossip_store_table(store);
 }
 
@@ -69,11 +69,10 @@ static int remove_until(enum gossip_need need, uint64_t last)
                                        .removal_count = 1});
 }
 
-static void test_each_need_gets_more_of_the_limit(void **state)
+static void test_each_need_gets_more_of_the_limit(void **)
 {
     const struct gossip_record small = {.kind = GOSSIP_RECORD_META, .as.meta = {.name = "boot"}};
 
-    (void)state;
     open_store("node.db", GOSSIP_SQLITE_CREATE);
     table->ops->limit(table, LIMIT);
     assert_true(fill(GOSSIP_NEED_KEEP, BODY, LIMIT) > 100);
@@ -92,9 +91,8 @@ static void test_each_need_gets_more_of_the_limit(void **state)
     assert_false(measure().was_limited);
 }
 
-static void test_large_saves_keep_the_limit(void **state)
+static void test_large_saves_keep_the_limit(void **)
 {
-    (void)state;
     open_store("node.db", GOSSIP_SQLITE_CREATE);
     table->ops->limit(table, LIMIT);
     for (unsigned i = 0; i < 3; i++) {
@@ -117,11 +115,10 @@ static uint64_t longest_log_under(uint64_t limit)
 }
 
 /* The limit sinks while other files take its room. */
-static void test_checkpoints_follow_the_present_limit(void **state)
+static void test_checkpoints_follow_the_present_limit(void **)
 {
     uint64_t usual;
 
-    (void)state;
     open_store("node.db", GOSSIP_SQLITE_CREATE);
     usual = longest_log_under(LIMIT);
     assert_true(usual > 10);
@@ -136,9 +133,8 @@ static void take_all_room(void)
     virtual_disk_set_room(disk, virtual_disk_used(disk));
 }
 
-static void test_reserve_is_for_making_room(void **state)
+static void test_reserve_is_for_making_room(void **)
 {
-    (void)state;
     open_store("node.db", GOSSIP_SQLITE_CREATE);
     table->ops->limit(table, 0);
     virtual_disk_set_room(disk, LIMIT);
@@ -170,11 +166,10 @@ static void test_reserve_is_for_making_room(void **state)
 }
 
 /* Nobody knows what the failed commit has left in the log. */
-static void test_failed_store_writes_nothing_at_its_close(void **state)
+static void test_failed_store_writes_nothing_at_its_close(void **)
 {
     uint64_t operations;
 
-    (void)state;
     open_store("node.db", GOSSIP_SQLITE_CREATE);
     table->ops->limit(table, 0);
     assert_int_equal(save_event(BODY), GOSSIP_OK);
@@ -183,7 +178,7 @@ static void test_failed_store_writes_nothing_at_its_close(void **state)
     operations = virtual_disk_operations(disk);
     assert_int_equal(table->ops->shrink(table), GOSSIP_ERR_IO);
     gossip_store_close(store);
-    store = NULL;
+    store = nullptr;
     assert_int_equal(virtual_disk_operations(disk), operations);
 }
 
@@ -201,14 +196,14 @@ static int back_up(void)
 }
 
 /* A store with free pages is packed. Whichever write fails, the copy is whole or is not there. */
-static void test_packed_backup_is_whole(void **state)
+static void test_packed_backup_is_whole(void **)
 {
-    enum { SPACES = 5, KEPT = 2 };
+    constexpr int SPACES = 5;
+    constexpr int KEPT = 2;
     const struct gossip_record pruned = {.kind = GOSSIP_RECORD_AUTHOR,
                                          .as.author = {.have = 1 + KEPT, .floor = 1}};
     int result = 0;
 
-    (void)state;
     open_store("node.db", GOSSIP_SQLITE_CREATE);
     for (uint32_t space = 1; space <= SPACES; space++) {
         const struct gossip_entry entry = {space, (const uint8_t *)"k", 1, (const uint8_t *)"v", 1};
@@ -229,7 +224,7 @@ static void test_packed_backup_is_whole(void **state)
         assert_int_equal(virtual_disk_size(disk, "copy.db.copying"), 0);
     }
     gossip_store_close(store);
-    store = NULL;
+    store = nullptr;
     virtual_disk_crash(disk);
     virtual_disk_restart(disk, VIRTUAL_DAMAGE_LOST);
     open_store("copy.db", GOSSIP_SQLITE_OPEN);
@@ -244,14 +239,13 @@ static void test_packed_backup_is_whole(void **state)
     }
 }
 
-static void test_reserve_without_room_stays_as_it_was(void **state)
+static void test_reserve_without_room_stays_as_it_was(void **)
 {
     struct file_system *files = file_system_real();
     struct stat status;
     rlim_t before;
     int error;
 
-    (void)state;
     assert_int_equal(files->ops->allocate(files, "reserve", 2 * (uint64_t)BODY, &explanation),
                      GOSSIP_OK);
     assert_true(stat("reserve", &status) == 0 && status.st_blocks >= 2 * BODY / 512);
@@ -277,5 +271,5 @@ int main(void)
     };
 
     virtual_disk_install(1);
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -37,7 +37,7 @@ static int reopen_sqlite(void *context, struct gossip_store **ret_store)
 {
     struct place *place = context;
 
-    return gossip_sqlite_open(place->path, GOSSIP_SQLITE_OPEN, NULL, 0, ret_store);
+    return gossip_sqlite_open(place->path, GOSSIP_SQLITE_OPEN, nullptr, 0, ret_store);
 }
 
 /* A removal leaves the lock, and nothing else. */
@@ -47,7 +47,7 @@ static void discard(void *context)
     char lock[160];
 
     snprintf(lock, sizeof(lock), "%s.lock", place->path);
-    assert_int_equal(gossip_store_remove(place->path, NULL, 0), GOSSIP_OK);
+    assert_int_equal(gossip_store_remove(place->path, nullptr, 0), GOSSIP_OK);
     assert_int_equal(unlink(lock), 0);
     assert_int_equal(rmdir(place->directory), 0);
 }
@@ -71,7 +71,7 @@ static int reopen_file(void *context, struct gossip_store **ret_store)
 {
     struct place *place = context;
 
-    return gossip_file_open(place->path, GOSSIP_FILE_OPEN, NULL, 0, ret_store);
+    return gossip_file_open(place->path, GOSSIP_FILE_OPEN, nullptr, 0, ret_store);
 }
 
 static int create_virtual_file(void *context, struct gossip_store **ret_store)
@@ -81,14 +81,14 @@ static int create_virtual_file(void *context, struct gossip_store **ret_store)
     virtual_disk_install(1);
     *disk = virtual_disk_create(1);
     assert_non_null(*disk);
-    return virtual_disk_open_file(*disk, "clock.json", GOSSIP_FILE_CREATE, NULL, 0, ret_store);
+    return virtual_disk_open_file(*disk, "clock.json", GOSSIP_FILE_CREATE, nullptr, 0, ret_store);
 }
 
 static int reopen_virtual_file(void *context, struct gossip_store **ret_store)
 {
     struct virtual_disk **disk = context;
 
-    return virtual_disk_open_file(*disk, "clock.json", GOSSIP_FILE_OPEN, NULL, 0, ret_store);
+    return virtual_disk_open_file(*disk, "clock.json", GOSSIP_FILE_OPEN, nullptr, 0, ret_store);
 }
 
 static void discard_virtual_file(void *context)
@@ -107,14 +107,14 @@ static int create_virtual(void *context, struct gossip_store **ret_store)
     virtual_disk_install(1);
     *disk = virtual_disk_create(1);
     assert_non_null(*disk);
-    return virtual_disk_open_store(*disk, "node.db", GOSSIP_SQLITE_CREATE, NULL, 0, ret_store);
+    return virtual_disk_open_store(*disk, "node.db", GOSSIP_SQLITE_CREATE, nullptr, 0, ret_store);
 }
 
 static int reopen_virtual(void *context, struct gossip_store **ret_store)
 {
     struct virtual_disk **disk = context;
 
-    return virtual_disk_open_store(*disk, "node.db", GOSSIP_SQLITE_OPEN, NULL, 0, ret_store);
+    return virtual_disk_open_store(*disk, "node.db", GOSSIP_SQLITE_OPEN, nullptr, 0, ret_store);
 }
 
 static void discard_virtual(void *context)
@@ -127,17 +127,15 @@ static void discard_virtual(void *context)
     virtual_disk_destroy(*disk);
 }
 
-static int create_memory(void *context, struct gossip_store **ret_store)
+static int create_memory(void *, struct gossip_store **ret_store)
 {
-    (void)context;
     return gossip_memory_open(ret_store);
 }
 
-static int count_visit(void *context, const struct gossip_record *record)
+static int count_visit(void *context, const struct gossip_record *)
 {
     size_t *count = context;
 
-    (void)record;
     (*count)++;
     return 0;
 }
@@ -154,13 +152,12 @@ static size_t count_records(struct gossip_store *store)
 }
 
 /* Whichever allocation of a save fails, nothing has changed, and the next save succeeds. */
-static void test_no_memory(void **state)
+static void test_no_memory(void **)
 {
-    enum { RECORDS = 80 };
+    constexpr int RECORDS = 80;
     struct gossip_record records[RECORDS];
     size_t failures = 0;
 
-    (void)state;
     for (size_t i = 0; i < RECORDS; i++) {
         static const uint8_t seal[GOSSIP_SIGNATURE_SIZE] = {1};
 
@@ -168,7 +165,7 @@ static void test_no_memory(void **state)
                                             .as.event = {.delivery = 1 + i / 2,
                                                          .author = (uint32_t)(i / 2 % 4),
                                                          .seq = 1 + i / 2,
-                                                         .seal = i % 2 == 0 ? NULL : seal}};
+                                                         .seal = i % 2 == 0 ? nullptr : seal}};
     }
     for (size_t allocations = 0;; allocations++) {
         struct gossip_store *store;
@@ -196,7 +193,7 @@ static void test_no_memory(void **state)
 int main(void)
 {
     static struct place place;
-    static const struct store_factory memory = {"memory", create_memory, NULL, NULL, NULL};
+    static const struct store_factory memory = {"memory", create_memory, nullptr, nullptr, nullptr};
     static const struct store_factory sqlite = {"sqlite", create_sqlite, reopen_sqlite, discard,
                                                 &place};
     static struct virtual_disk *disk;
@@ -216,6 +213,6 @@ int main(void)
     failures += store_contract_run(&file_on_disk);
     failures += store_contract_run(&file);
     failures += store_contract_run(&sqlite);
-    failures += cmocka_run_group_tests_name("memory alone", memory_tests, NULL, NULL);
+    failures += cmocka_run_group_tests_name("memory alone", memory_tests, nullptr, nullptr);
     return failures;
 }

@@ -168,7 +168,7 @@ static void test_marker(void **state)
     struct place *place = *state;
     struct gossip_store *store = open_store(place->path, GOSSIP_SQLITE_CREATE);
     struct gossip_marker marker = {{9}, 1};
-    const struct gossip_marker none = {{0}, 0};
+    const struct gossip_marker none = {{}, 0};
     struct gossip_marker read;
     char path[200];
 
@@ -263,7 +263,7 @@ static void test_fingerprint_of_the_first_version(void **state)
 }
 
 /* What is known of both places decides; what one of them cannot tell does not. */
-static void test_fingerprint_parts(void **state)
+static void test_fingerprint_parts(void **)
 {
     static const struct fingerprint_place before = {7, 1000, "a machine", "a machine"};
     static const struct {
@@ -281,7 +281,6 @@ static void test_fingerprint_parts(void **state)
     uint8_t saved[GOSSIP_HASH_SIZE];
     uint8_t now[GOSSIP_HASH_SIZE];
 
-    (void)state;
     fingerprint_make(&before, saved);
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         fingerprint_make(&cases[i].now, now);
@@ -297,7 +296,7 @@ static void test_fingerprint_parts(void **state)
 
 /* A machine that is set back keeps its files; a person who copies makes new ones; another machine
  * is another. */
-static void test_virtual_fingerprint(void **state)
+static void test_virtual_fingerprint(void **)
 {
     struct virtual_disk *disk = virtual_disk_create(1);
     struct virtual_disk *other = virtual_disk_create(2);
@@ -305,9 +304,8 @@ static void test_virtual_fingerprint(void **state)
     struct gossip_store *store;
     uint8_t fingerprints[4][GOSSIP_HASH_SIZE];
 
-    (void)state;
     assert_int_equal(
-        virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_CREATE, NULL, 0, &store), 0);
+        virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_CREATE, nullptr, 0, &store), 0);
     store->ops->fingerprint(store, fingerprints[0]);
     store->ops->close(store);
     image = virtual_disk_copy(disk, false);
@@ -317,7 +315,7 @@ static void test_virtual_fingerprint(void **state)
         assert_true(i == 1 ? virtual_disk_restore(there, image)
                            : virtual_disk_copy_back(there, image));
         assert_int_equal(
-            virtual_disk_open_store(there, "node.db", GOSSIP_SQLITE_OPEN, NULL, 0, &store), 0);
+            virtual_disk_open_store(there, "node.db", GOSSIP_SQLITE_OPEN, nullptr, 0, &store), 0);
         assert_int_equal(store->ops->fingerprint(store, fingerprints[i]), GOSSIP_OK);
         store->ops->close(store);
     }
@@ -331,12 +329,11 @@ static void test_virtual_fingerprint(void **state)
 }
 
 /* The side file is all there or as it was, wherever the machine dies over it. */
-static void test_side_file_over_crashes(void **state)
+static void test_side_file_over_crashes(void **)
 {
     unsigned olds = 0;
     unsigned news = 0;
 
-    (void)state;
     for (enum virtual_damage damage = 0; damage < VIRTUAL_DAMAGES; damage++) {
         for (uint64_t operation = 1; operation < 12; operation++) {
             struct virtual_disk *disk = virtual_disk_create(operation);
@@ -345,7 +342,8 @@ static void test_side_file_over_crashes(void **state)
             int error;
 
             assert_int_equal(
-                virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_CREATE, NULL, 0, &store), 0);
+                virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_CREATE, nullptr, 0, &store),
+                0);
             assert_int_equal(store->ops->write_side(store, &side), GOSSIP_OK);
             side.mark = 200;
             virtual_disk_crash_at(disk, operation);
@@ -354,7 +352,8 @@ static void test_side_file_over_crashes(void **state)
             virtual_disk_crash(disk);
             virtual_disk_restart(disk, damage);
             assert_int_equal(
-                virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, NULL, 0, &store), 0);
+                virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, nullptr, 0, &store),
+                0);
             assert_int_equal(store->ops->read_side(store, &side), GOSSIP_OK);
             assert_true(side.mark == 200 || (side.mark == 100 && error < 0));
             olds += side.mark == 100;
@@ -382,29 +381,28 @@ static int take_number(void *context, const struct gossip_record *record)
 
 /* A log was copied into the database, which could not be synced; and then the log is damaged. What
  * is shown of the database is made durable first. */
-static void test_database_under_a_damaged_log(void **state)
+static void test_database_under_a_damaged_log(void **)
 {
     struct virtual_disk *disk = virtual_disk_create(1);
     struct gossip_store *store;
     uint64_t number = 0;
 
-    (void)state;
     assert_int_equal(
-        virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_CREATE, NULL, 0, &store), 0);
+        virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_CREATE, nullptr, 0, &store), 0);
     save_number(store, "m", 1);
     virtual_disk_fail(disk, VIRTUAL_TRUNCATE, 1, 1);
     store->ops->close(store);
     assert_true(virtual_disk_is_unsynced(disk, "node.db"));
     assert_true(virtual_disk_flip(disk, "node.db-wal", 0, 7));
-    assert_int_equal(virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, NULL, 0, &store),
-                     0);
+    assert_int_equal(
+        virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, nullptr, 0, &store), 0);
     assert_int_equal(store->ops->load(store, take_number, &number), GOSSIP_OK);
     assert_true(number == 1);
     virtual_disk_crash(disk);
     store->ops->close(store);
     virtual_disk_restart(disk, VIRTUAL_DAMAGE_LOST);
-    assert_int_equal(virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, NULL, 0, &store),
-                     0);
+    assert_int_equal(
+        virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, nullptr, 0, &store), 0);
     number = 0;
     assert_int_equal(store->ops->load(store, take_number, &number), GOSSIP_OK);
     assert_true(number == 1);
@@ -414,9 +412,8 @@ static void test_database_under_a_damaged_log(void **state)
 
 /* The same where a sync of the last checkpoint has failed: what the machine shows of the database
  * its disk does not have, and no later sync will write it. What was shown stays. */
-static void test_database_whose_sync_had_failed(void **state)
+static void test_database_whose_sync_had_failed(void **)
 {
-    (void)state;
     for (unsigned sync = 1; sync <= 4; sync++) {
         struct virtual_disk *disk = virtual_disk_create(1);
         struct gossip_store *store;
@@ -424,20 +421,22 @@ static void test_database_whose_sync_had_failed(void **state)
         uint64_t kept = 0;
 
         assert_int_equal(
-            virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_CREATE, NULL, 0, &store), 0);
+            virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_CREATE, nullptr, 0, &store), 0);
         save_number(store, "m", 1);
         virtual_disk_fail(disk, VIRTUAL_SYNC, sync, 1);
         store->ops->close(store);
         virtual_disk_fail(disk, VIRTUAL_SYNC, 0, 0);
         if (virtual_disk_flip(disk, "node.db-wal", 0, 7)) {
             assert_int_equal(
-                virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, NULL, 0, &store), 0);
+                virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, nullptr, 0, &store),
+                0);
             assert_int_equal(store->ops->load(store, take_number, &shown), GOSSIP_OK);
             virtual_disk_crash(disk);
             store->ops->close(store);
             virtual_disk_restart(disk, VIRTUAL_DAMAGE_LOST);
             assert_int_equal(
-                virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, NULL, 0, &store), 0);
+                virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, nullptr, 0, &store),
+                0);
             assert_int_equal(store->ops->load(store, take_number, &kept), GOSSIP_OK);
             store->ops->close(store);
             assert_true(kept == shown);
@@ -560,8 +559,8 @@ static uint64_t last_number(struct virtual_disk *disk)
     struct gossip_store *store;
     uint64_t number;
 
-    assert_int_equal(virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, NULL, 0, &store),
-                     0);
+    assert_int_equal(
+        virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, nullptr, 0, &store), 0);
     number = get_number(store, "m");
     virtual_disk_crash(disk);
     store->ops->close(store);
@@ -572,18 +571,18 @@ static uint64_t last_number(struct virtual_disk *disk)
 /* A commit that a flipped bit of the log hides, with all behind it, is made again to the last bit:
  * then what follows it in the log is there again, as if the bit had never flipped. Another commit
  * in its place ends the log for good. */
-static void test_log_that_is_whole_again(void **state)
+static void test_log_that_is_whole_again(void **)
 {
-    enum { SAVES = 6, FRAME = 24 + 4096 };
+    constexpr int SAVES = 6;
+    constexpr int FRAME = 24 + 4096;
 
-    (void)state;
     for (uint64_t again = 3; again <= 4; again++) {
         struct virtual_disk *disk = virtual_disk_create(1);
         struct gossip_store *store;
         uint64_t first;
 
         assert_int_equal(
-            virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_CREATE, NULL, 0, &store), 0);
+            virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_CREATE, nullptr, 0, &store), 0);
         put_number(store, "m", 1);
         put_number(store, "m", 2);
         first = virtual_disk_size(disk, "node.db-wal");
@@ -598,7 +597,7 @@ static void test_log_that_is_whole_again(void **state)
         assert_true(virtual_disk_flip(disk, "node.db-wal", first + FRAME / 2, 3));
         assert_true(last_number(disk) == 2);
         assert_int_equal(
-            virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, NULL, 0, &store), 0);
+            virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, nullptr, 0, &store), 0);
         put_number(store, "m", again);
         virtual_disk_crash(disk);
         store->ops->close(store);
@@ -609,23 +608,24 @@ static void test_log_that_is_whole_again(void **state)
 }
 
 /* What is wrong with the store is told apart from what is wrong with the copy. */
-static void test_backup_of_damage(void **state)
+static void test_backup_of_damage(void **)
 {
     struct virtual_disk *disk = virtual_disk_create(1);
     struct gossip_store *store;
 
-    (void)state;
     assert_non_null(disk);
     virtual_disk_install(1);
     assert_int_equal(
-        virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_CREATE, NULL, 0, &store), GOSSIP_OK);
+        virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_CREATE, nullptr, 0, &store),
+        GOSSIP_OK);
     put_number(store, "m", 1);
     for (uint64_t i = 1; i <= 300; i++)
         add_event(store, i);
     store->ops->close(store);
 
-    assert_int_equal(virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, NULL, 0, &store),
-                     GOSSIP_OK);
+    assert_int_equal(
+        virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, nullptr, 0, &store),
+        GOSSIP_OK);
     assert_int_equal(store->ops->backup_begin(store, "copy.db"), GOSSIP_OK);
     virtual_disk_fail(disk, VIRTUAL_WRITE, 1, UINT64_MAX);
     assert_int_equal(step_to_end(store), GOSSIP_ERR_IO);
@@ -635,8 +635,9 @@ static void test_backup_of_damage(void **state)
     store->ops->close(store);
 
     /* Opened anew, it has no pages in memory that it could copy instead. */
-    assert_int_equal(virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, NULL, 0, &store),
-                     GOSSIP_OK);
+    assert_int_equal(
+        virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, nullptr, 0, &store),
+        GOSSIP_OK);
     assert_int_equal(store->ops->backup_begin(store, "copy.db"), GOSSIP_OK);
     virtual_disk_fail(disk, VIRTUAL_READ, 3, 1);
     assert_int_equal(step_to_end(store), GOSSIP_ERR_IO);
@@ -646,8 +647,9 @@ static void test_backup_of_damage(void **state)
     store->ops->close(store);
 
     /* The first page of table meta, which the copy is marked in. */
-    assert_int_equal(virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, NULL, 0, &store),
-                     GOSSIP_OK);
+    assert_int_equal(
+        virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, nullptr, 0, &store),
+        GOSSIP_OK);
     assert_true(virtual_disk_flip(disk, "node.db", 2 * UINT64_C(4096), 1));
     assert_int_equal(store->ops->backup_begin(store, "copy.db"), GOSSIP_OK);
     assert_int_equal(step_to_end(store), GOSSIP_ERR_DAMAGED);
@@ -660,7 +662,7 @@ static void test_backup_of_damage(void **state)
 /* Changes the byte that follows a whole hundred bytes from: to is what it becomes. */
 static void change_byte(const char *path, uint8_t from, uint8_t to)
 {
-    enum { BEFORE = 100 };
+    constexpr int BEFORE = 100;
     FILE *file = fopen(path, "r+b");
     unsigned same = 0;
     int next = 0;
@@ -677,7 +679,9 @@ static void change_byte(const char *path, uint8_t from, uint8_t to)
 /* Bits that have flipped in an event are not copied as if nothing were wrong with them. */
 static void test_backup_of_flipped_bits(void **state)
 {
-    enum { BODY = 0xb5, CONTEXT = 0xc5, SIZE = 700 };
+    constexpr int BODY = 0xb5;
+    constexpr int CONTEXT = 0xc5;
+    constexpr int SIZE = 700;
     struct place *place = *state;
     struct gossip_store *store = open_store(place->path, GOSSIP_SQLITE_CREATE);
     uint8_t body[SIZE];
@@ -797,18 +801,17 @@ static void fill_with_all(struct gossip_store *store)
                      GOSSIP_OK);
 }
 
-static int expect_sound(void *context, const struct gossip_record *record)
+static int expect_sound(void *, const struct gossip_record *record)
 {
-    (void)context;
     return record->kind == GOSSIP_RECORD_EVENT && record->as.event.is_damaged ? GOSSIP_ERR_DAMAGED
                                                                               : 0;
 }
 
 /* Whatever bit of the store's file has flipped: a backup that is made can be opened, and all its
  * rows can be read. */
-static void test_backup_of_any_flipped_bit(void **state)
+static void test_backup_of_any_flipped_bit(void **)
 {
-    enum { STRIDE = 127 };
+    constexpr int STRIDE = 127;
     struct virtual_disk *disk = virtual_disk_create(1);
     struct virtual_disk_image *image;
     struct gossip_store *store;
@@ -816,9 +819,9 @@ static void test_backup_of_any_flipped_bit(void **state)
     uint64_t made = 0;
     uint64_t size;
 
-    (void)state;
     assert_int_equal(
-        virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_CREATE, NULL, 0, &store), GOSSIP_OK);
+        virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_CREATE, nullptr, 0, &store),
+        GOSSIP_OK);
     fill_with_all(store);
     store->ops->close(store);
     image = virtual_disk_copy(disk, false);
@@ -829,7 +832,7 @@ static void test_backup_of_any_flipped_bit(void **state)
 
         assert_true(virtual_disk_restore(disk, image));
         assert_true(virtual_disk_flip(disk, "node.db", bit / 8, bit % 8));
-        if (virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, NULL, 0, &store) < 0)
+        if (virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, nullptr, 0, &store) < 0)
             continue;
         assert_int_equal(store->ops->backup_begin(store, "copy.db"), GOSSIP_OK);
         error = step_to_end(store);
@@ -843,9 +846,9 @@ static void test_backup_of_any_flipped_bit(void **state)
         error = virtual_disk_open_store(disk, "copy.db", GOSSIP_SQLITE_OPEN, explanation,
                                         sizeof(explanation), &store);
         if (error >= 0) {
-            error = store->ops->load(store, expect_sound, NULL);
+            error = store->ops->load(store, expect_sound, nullptr);
             if (error >= 0)
-                error = store->ops->follow(store, 0, expect_sound, NULL);
+                error = store->ops->follow(store, 0, expect_sound, nullptr);
             if (error < 0)
                 snprintf(explanation, sizeof(explanation), "%s", store->ops->explain(store));
             store->ops->close(store);
@@ -912,7 +915,7 @@ static void test_remove(void **state)
     assert_true(is_there(place->path, ".side"));
     put_number(store, "m", 1);
     store->ops->close(store);
-    assert_int_equal(gossip_store_remove(place->path, NULL, 0), GOSSIP_OK);
+    assert_int_equal(gossip_store_remove(place->path, nullptr, 0), GOSSIP_OK);
     assert_false(is_there(place->path, "") || is_there(place->path, ".side") ||
                  is_there(place->path, ".marker") || is_there(place->path, "-wal"));
     assert_int_equal(gossip_store_remove(place->path, explanation, sizeof(explanation)),
@@ -936,7 +939,8 @@ static void leave_store(struct virtual_disk *disk)
     struct gossip_store *store;
 
     assert_int_equal(
-        virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_CREATE, NULL, 0, &store), GOSSIP_OK);
+        virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_CREATE, nullptr, 0, &store),
+        GOSSIP_OK);
     put_number(store, "m", 1);
     assert_int_equal(store->ops->write_side(store, &side), GOSSIP_OK);
     assert_int_equal(store->ops->write_marker(store, &marker), GOSSIP_OK);
@@ -955,7 +959,7 @@ static void check_backup_in_its_place(struct virtual_disk *disk)
     int error;
 
     assert_int_equal(
-        virtual_disk_open_store(disk, "other.db", GOSSIP_SQLITE_CREATE, NULL, 0, &other),
+        virtual_disk_open_store(disk, "other.db", GOSSIP_SQLITE_CREATE, nullptr, 0, &other),
         GOSSIP_OK);
     put_number(other, "m", 3);
     error = other->ops->backup_begin(other, "node.db");
@@ -968,8 +972,9 @@ static void check_backup_in_its_place(struct virtual_disk *disk)
     if (error == GOSSIP_ERR_EXISTS)
         return;
     assert_int_equal(error, 1);
-    assert_int_equal(virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, NULL, 0, &other),
-                     GOSSIP_OK);
+    assert_int_equal(
+        virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, nullptr, 0, &other),
+        GOSSIP_OK);
     assert_int_equal(get_number(other, "m"), 3);
     other->ops->close(other);
     assert_true(virtual_disk_remove(disk, "node.db"));
@@ -977,12 +982,11 @@ static void check_backup_in_its_place(struct virtual_disk *disk)
 
 /* A removal that is interrupted leaves the whole store, or nothing that a new store or a backup of
  * the same name would read. It can be done again. */
-static void test_interrupted_removal(void **state)
+static void test_interrupted_removal(void **)
 {
-    enum { OPERATIONS = 12 };
+    constexpr int OPERATIONS = 12;
     unsigned left = 0;
 
-    (void)state;
     virtual_disk_install(1);
     for (uint64_t at = 1; at <= OPERATIONS; at++) {
         for (unsigned damage = 0; damage < VIRTUAL_DAMAGES; damage++) {
@@ -992,20 +996,20 @@ static void test_interrupted_removal(void **state)
 
             leave_store(disk);
             virtual_disk_crash_at(disk, at);
-            virtual_disk_remove_store(disk, "node.db", NULL, 0);
+            virtual_disk_remove_store(disk, "node.db", nullptr, 0);
             virtual_disk_crash(disk);
             virtual_disk_restart(disk, damage);
             if (virtual_disk_size(disk, "node.db") > 0) {
-                assert_int_equal(
-                    virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, NULL, 0, &store),
-                    GOSSIP_OK);
+                assert_int_equal(virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN,
+                                                         nullptr, 0, &store),
+                                 GOSSIP_OK);
                 assert_int_equal(get_number(store, "m"), 2);
                 store->ops->close(store);
             } else {
                 left += virtual_disk_used(disk) > 0;
                 check_backup_in_its_place(disk);
-                error =
-                    virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_CREATE, NULL, 0, &store);
+                error = virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_CREATE, nullptr, 0,
+                                                &store);
                 assert_true(error == GOSSIP_ERR_EXISTS || error == GOSSIP_OK);
                 if (error == GOSSIP_OK) {
                     assert_int_equal(get_number(store, "m"), UINT64_MAX);
@@ -1013,9 +1017,9 @@ static void test_interrupted_removal(void **state)
                 }
             }
             if (virtual_disk_used(disk) > 0)
-                assert_int_equal(virtual_disk_remove_store(disk, "node.db", NULL, 0), GOSSIP_OK);
+                assert_int_equal(virtual_disk_remove_store(disk, "node.db", nullptr, 0), GOSSIP_OK);
             assert_int_equal(virtual_disk_used(disk), 0);
-            assert_int_equal(virtual_disk_remove_store(disk, "node.db", NULL, 0),
+            assert_int_equal(virtual_disk_remove_store(disk, "node.db", nullptr, 0),
                              GOSSIP_ERR_NOT_FOUND);
             virtual_disk_destroy(disk);
         }
@@ -1025,12 +1029,11 @@ static void test_interrupted_removal(void **state)
 
 /* Whichever sync fails while a store is made, and be it the last one, of the directory, after which
  * the file has its name: there is no store, and one can be made at once. */
-static void test_creation_over_failing_syncs(void **state)
+static void test_creation_over_failing_syncs(void **)
 {
     uint64_t refused = 0;
     uint64_t passed_over = 0;
 
-    (void)state;
     virtual_disk_install(1);
     for (uint64_t number = 1;; number++) {
         struct virtual_disk *disk = virtual_disk_create(number);
@@ -1040,17 +1043,17 @@ static void test_creation_over_failing_syncs(void **state)
 
         assert_non_null(disk);
         virtual_disk_fail(disk, VIRTUAL_SYNC, number, 1);
-        error = virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_CREATE, NULL, 0, &store);
+        error = virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_CREATE, nullptr, 0, &store);
         virtual_disk_fail(disk, VIRTUAL_SYNC, 1, 0);
         virtual_disk_stats(disk, &stats);
         if (error != GOSSIP_OK) {
             assert_int_equal(error, GOSSIP_ERR_IO);
             assert_true(virtual_disk_used(disk) == 0);
             assert_int_equal(
-                virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, NULL, 0, &store),
+                virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, nullptr, 0, &store),
                 GOSSIP_ERR_NOT_FOUND);
             assert_int_equal(
-                virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_CREATE, NULL, 0, &store),
+                virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_CREATE, nullptr, 0, &store),
                 GOSSIP_OK);
             refused++;
         } else {
@@ -1080,7 +1083,7 @@ static void test_new_store_beside_a_side_file(void **state)
     assert_int_equal(store->ops->write_side(store, &side), GOSSIP_OK);
     store->ops->close(store);
     assert_int_equal(unlink(place->path), 0);
-    assert_int_equal(gossip_sqlite_open(place->path, GOSSIP_SQLITE_CREATE, NULL, 0, &store),
+    assert_int_equal(gossip_sqlite_open(place->path, GOSSIP_SQLITE_CREATE, nullptr, 0, &store),
                      GOSSIP_ERR_EXISTS);
 }
 
@@ -1113,5 +1116,5 @@ int main(void)
         TEST(test_new_store_beside_a_side_file),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -68,8 +68,8 @@ static struct gossip_record named(uint8_t key, const char *name, struct certific
     uint8_t bytes[GOSSIP_KEY_SIZE];
 
     memset(bytes, key, sizeof(bytes));
-    certificate_make(gossip_crypto_sodium(), &(struct signer){cluster, NULL, secret}, bytes, name,
-                     0, certificate);
+    certificate_make(gossip_crypto_sodium(), &(struct signer){cluster, nullptr, secret}, bytes,
+                     name, 0, certificate);
     memcpy(record.as.signed_record.id, certificate->id, GOSSIP_HASH_SIZE);
     record.as.signed_record.bytes = certificate->bytes;
     record.as.signed_record.size = certificate->size;
@@ -86,7 +86,7 @@ static int open_on(struct virtual_disk *disk, enum gossip_file_mode mode,
         virtual_disk_open_file(disk, clock_name, mode, explanation, sizeof(explanation), ret_store);
 
     if (error < 0)
-        assert_true(explanation[0] != '\0' && strchr(explanation, '\n') == NULL);
+        assert_true(explanation[0] != '\0' && strchr(explanation, '\n') == nullptr);
     return error;
 }
 
@@ -127,7 +127,7 @@ static uint64_t steps_in(struct gossip_store *store)
     return number;
 }
 
-enum { STEPS = 4 };
+constexpr int STEPS = 4;
 
 /* The step-th save, from 1: the clock moves in all but the third. */
 static int save_step(struct gossip_store *store, uint64_t step)
@@ -205,7 +205,7 @@ static uint64_t count_operations(void)
 
 /* ---- Tests. ---- */
 
-static void test_clock_reads_as_promised(void **state)
+static void test_clock_reads_as_promised(void **)
 {
     struct certificate certificates[4];
     const struct gossip_record records[] = {
@@ -226,7 +226,6 @@ static void test_clock_reads_as_promised(void **state)
     struct virtual_disk *disk = virtual_disk_create(1);
     struct gossip_store *store;
 
-    (void)state;
     memset(twin.as.author.epoch, 0xe2, GOSSIP_EPOCH_SIZE);
     assert_int_equal(open_on(disk, GOSSIP_FILE_CREATE, &store), GOSSIP_OK);
     assert_clock(disk, "{}\n");
@@ -266,7 +265,7 @@ static void test_clock_reads_as_promised(void **state)
 
 /* The first epoch of a key keeps its name, whichever became known first, and whoever has named the
  * other since. Stores of earlier versions tell of mentions alone. */
-static void test_first_epoch_keeps_its_name(void **state)
+static void test_first_epoch_keeps_its_name(void **)
 {
     static const char expected[] = "{\"n1\":42,\"n1#e0e0e0e0e0e0e0e0\":7}\n";
     struct certificate certificate;
@@ -285,7 +284,6 @@ static void test_first_epoch_keeps_its_name(void **state)
     struct virtual_disk *disk = virtual_disk_create(1);
     struct gossip_store *store;
 
-    (void)state;
     assert_int_equal(open_on(disk, GOSSIP_FILE_CREATE, &store), GOSSIP_OK);
     assert_int_equal(store->ops->save(store, records, COUNT(records)), GOSSIP_OK);
     assert_clock(disk, expected);
@@ -296,13 +294,12 @@ static void test_first_epoch_keeps_its_name(void **state)
 }
 
 /* A clock cannot name two authors alike: whoever has given two one id is told. */
-static void test_two_authors_of_one_id(void **state)
+static void test_two_authors_of_one_id(void **)
 {
     struct gossip_record records[] = {author(0, 1, 42), author(1, 2, 15)};
     struct virtual_disk *disk = virtual_disk_create(1);
     struct gossip_store *store;
 
-    (void)state;
     memcpy(records[1].as.author.id, records[0].as.author.id, GOSSIP_ID_SIZE);
     assert_int_equal(open_on(disk, GOSSIP_FILE_CREATE, &store), GOSSIP_OK);
     assert_int_equal(store->ops->save(store, records, 2), GOSSIP_ERR_INVALID);
@@ -315,13 +312,12 @@ static void test_two_authors_of_one_id(void **state)
 
 /* The machine dies at each operation, with each damage; and once more while what that left is being
  * taken up. */
-static void test_crash_at_every_operation(void **state)
+static void test_crash_at_every_operation(void **)
 {
     uint64_t operations = count_operations();
     uint64_t cycles = 0;
     uint64_t rolled_forward = 0;
 
-    (void)state;
     for (uint64_t at = 1; at <= operations; at++) {
         for (unsigned damage = 0; damage < VIRTUAL_DAMAGES; damage++) {
             for (uint64_t draw = 0; draw < 16 * 2; draw++) {
@@ -361,11 +357,10 @@ static void test_crash_at_every_operation(void **state)
 }
 
 /* What a store shows that was opened after its process was killed, no later crash takes away. */
-static void test_what_is_shown_is_durable(void **state)
+static void test_what_is_shown_is_durable(void **)
 {
     uint64_t operations = count_operations();
 
-    (void)state;
     for (uint64_t at = 1; at <= operations; at++) {
         struct virtual_disk *disk = virtual_disk_create(at);
         struct gossip_store *store;
@@ -390,11 +385,10 @@ static void test_what_is_shown_is_durable(void **state)
 }
 
 /* Each operation of each kind fails once, or from there on. */
-static void test_error_at_every_operation(void **state)
+static void test_error_at_every_operation(void **)
 {
     uint64_t failures = 0;
 
-    (void)state;
     for (unsigned operation = 0; operation < VIRTUAL_OPERATIONS; operation++) {
         for (unsigned for_ever = 0; for_ever < 2; for_ever++) {
             for (uint64_t number = 1; number < 200; number++) {
@@ -427,11 +421,10 @@ static void test_error_at_every_operation(void **state)
 
 /* However much fits: a save that does not has changed nothing, and once there is room the same
  * store goes on. */
-static void test_full_disk(void **state)
+static void test_full_disk(void **)
 {
     uint64_t refused = 0;
 
-    (void)state;
     for (uint64_t room = 0; room < 4000; room += 7) {
         struct virtual_disk *disk = virtual_disk_create(room);
         struct gossip_store *store;
@@ -477,13 +470,12 @@ static struct virtual_disk *used_disk(void)
 }
 
 /* Whatever bit is flipped, in either file: refused. */
-static void test_flipped_bits(void **state)
+static void test_flipped_bits(void **)
 {
     static const char *const names[] = {clock_name, state_name};
     struct virtual_disk *disk = used_disk();
     uint64_t flips = 0;
 
-    (void)state;
     for (size_t i = 0; i < COUNT(names); i++) {
         for (uint64_t offset = 0; offset < virtual_disk_size(disk, names[i]); offset++) {
             for (unsigned bit = 0; bit < 8; bit++) {
@@ -522,14 +514,13 @@ static void assert_refused(struct virtual_disk *disk, int expected)
 
 /* A file that ends early, one that is empty, one that goes on, one that is missing, one that is
  * another's, and two that are not of one moment. */
-static void test_other_files(void **state)
+static void test_other_files(void **)
 {
     struct virtual_disk *disk = used_disk();
     char clock[256];
     char whole[8192];
     struct gossip_store *store;
 
-    (void)state;
     read_file(disk, clock_name, clock, sizeof(clock));
     read_file(disk, state_name, whole, sizeof(whole));
     for (size_t size = 0; size < strlen(whole); size++) {
@@ -568,7 +559,7 @@ static void test_other_files(void **state)
 }
 
 /* States that are well checked and say what gossip never writes. */
-static void test_states_of_others(void **state)
+static void test_states_of_others(void **)
 {
     static const struct {
         const char *from;
@@ -602,19 +593,18 @@ static void test_states_of_others(void **state)
     struct virtual_disk *disk = used_disk();
     char whole[8192];
 
-    (void)state;
     read_file(disk, state_name, whole, sizeof(whole));
     for (size_t i = 0; i <= COUNT(cases); i++) {
         char text[9000];
         size_t checked = (size_t)(strstr(whole, "\ncheck ") + 1 - whole);
-        const char *place = i < COUNT(cases) ? strstr(whole, cases[i].from) : NULL;
+        const char *place = i < COUNT(cases) ? strstr(whole, cases[i].from) : nullptr;
         uint8_t hash[GOSSIP_HASH_SIZE];
         struct gossip_piece piece;
         char *end = text;
         struct gossip_store *store;
 
-        assert_true(place != NULL || i == COUNT(cases));
-        if (place == NULL) {
+        assert_true(place != nullptr || i == COUNT(cases));
+        if (place == nullptr) {
             memcpy(text, whole, checked);
             end = text + checked;
         } else {
@@ -631,7 +621,7 @@ static void test_states_of_others(void **state)
             end += snprintf(end, 3, "%02x", hash[j]);
         end = stpcpy(end, "\n");
         put(disk, state_name, text, (size_t)(end - text));
-        if (place != NULL) {
+        if (place != nullptr) {
             assert_refused(disk, cases[i].error);
             continue;
         }
@@ -644,11 +634,10 @@ static void test_states_of_others(void **state)
 
 /* A removal that dies on its way leaves a store, or nothing that can be opened; and can be ended.
  */
-static void test_crash_in_a_removal(void **state)
+static void test_crash_in_a_removal(void **)
 {
     uint64_t gone = 0;
 
-    (void)state;
     for (uint64_t at = 1; at <= 5; at++) {
         for (unsigned damage = 0; damage < VIRTUAL_DAMAGES; damage++) {
             struct virtual_disk *disk = used_disk();
@@ -657,7 +646,7 @@ static void test_crash_in_a_removal(void **state)
             int error;
 
             virtual_disk_crash_at(disk, at);
-            error = virtual_disk_remove_file(disk, clock_name, NULL, 0);
+            error = virtual_disk_remove_file(disk, clock_name, nullptr, 0);
             virtual_disk_crash(disk);
             virtual_disk_restart(disk, damage);
             if (virtual_disk_size(disk, clock_name) > 0) {
@@ -668,7 +657,7 @@ static void test_crash_in_a_removal(void **state)
                 assert_true(open_on(disk, GOSSIP_FILE_OPEN, &store) < 0);
             }
             if (virtual_disk_size(disk, state_name) > 0)
-                assert_int_equal(virtual_disk_remove_file(disk, clock_name, NULL, 0), GOSSIP_OK);
+                assert_int_equal(virtual_disk_remove_file(disk, clock_name, nullptr, 0), GOSSIP_OK);
             assert_int_equal(virtual_disk_used(disk), 0);
             assert_int_equal(play(disk, &error), STEPS);
             virtual_disk_destroy(disk);
@@ -729,10 +718,11 @@ static void test_real_files(void **state)
     assert_non_null(strstr(explanation, "there is no store"));
     snprintf(link, sizeof(link), "%s.lock", place->path);
     assert_int_equal(access(link, F_OK), -1); /* No lock is left beside nothing. */
-    assert_int_equal(gossip_store_remove(place->path, NULL, 0), GOSSIP_ERR_NOT_FOUND);
+    assert_int_equal(gossip_store_remove(place->path, nullptr, 0), GOSSIP_ERR_NOT_FOUND);
 
     umask(0);
-    assert_int_equal(gossip_file_open(place->path, GOSSIP_FILE_CREATE, NULL, 0, &store), GOSSIP_OK);
+    assert_int_equal(gossip_file_open(place->path, GOSSIP_FILE_CREATE, nullptr, 0, &store),
+                     GOSSIP_OK);
     assert_int_equal(steps_in(store), 0);
     assert_int_equal(save_step(store, 1), GOSSIP_OK);
     assert_mode(place->path, "");
@@ -748,20 +738,21 @@ static void test_real_files(void **state)
     assert_non_null(strstr(explanation, "clock.json"));
     assert_int_equal(gossip_store_remove(link, explanation, sizeof(explanation)),
                      GOSSIP_ERR_LOCKED);
-    assert_int_equal(gossip_file_open(place->path, GOSSIP_FILE_CREATE, NULL, 0, &second),
+    assert_int_equal(gossip_file_open(place->path, GOSSIP_FILE_CREATE, nullptr, 0, &second),
                      GOSSIP_ERR_LOCKED);
     assert_int_equal(save_step(store, 2), GOSSIP_OK);
     store->ops->close(store);
 
-    assert_int_equal(gossip_file_open(place->path, GOSSIP_FILE_CREATE, NULL, 0, &store),
+    assert_int_equal(gossip_file_open(place->path, GOSSIP_FILE_CREATE, nullptr, 0, &store),
                      GOSSIP_ERR_EXISTS);
-    assert_int_equal(gossip_file_open(link, GOSSIP_FILE_OPEN, NULL, 0, &store), GOSSIP_OK);
+    assert_int_equal(gossip_file_open(link, GOSSIP_FILE_OPEN, nullptr, 0, &store), GOSSIP_OK);
     assert_int_equal(steps_in(store), 2);
     store->ops->close(store);
-    assert_int_equal(gossip_store_remove(link, NULL, 0), GOSSIP_OK);
+    assert_int_equal(gossip_store_remove(link, nullptr, 0), GOSSIP_OK);
     assert_int_equal(access(place->path, F_OK), -1);
-    assert_int_equal(gossip_store_remove(place->path, NULL, 0), GOSSIP_ERR_NOT_FOUND);
-    assert_int_equal(gossip_file_open(place->path, GOSSIP_FILE_CREATE, NULL, 0, &store), GOSSIP_OK);
+    assert_int_equal(gossip_store_remove(place->path, nullptr, 0), GOSSIP_ERR_NOT_FOUND);
+    assert_int_equal(gossip_file_open(place->path, GOSSIP_FILE_CREATE, nullptr, 0, &store),
+                     GOSSIP_OK);
     store->ops->close(store);
 }
 
@@ -773,15 +764,16 @@ static void test_other_stores(void **state)
     char name[192];
     FILE *file;
 
-    assert_int_equal(gossip_sqlite_open(place->path, GOSSIP_SQLITE_CREATE, NULL, 0, &store),
+    assert_int_equal(gossip_sqlite_open(place->path, GOSSIP_SQLITE_CREATE, nullptr, 0, &store),
                      GOSSIP_OK);
     store->ops->close(store);
-    assert_int_equal(gossip_file_open(place->path, GOSSIP_FILE_OPEN, NULL, 0, &store),
+    assert_int_equal(gossip_file_open(place->path, GOSSIP_FILE_OPEN, nullptr, 0, &store),
                      GOSSIP_ERR_FOREIGN);
-    assert_int_equal(gossip_store_remove(place->path, NULL, 0), GOSSIP_OK);
-    assert_int_equal(gossip_file_open(place->path, GOSSIP_FILE_CREATE, NULL, 0, &store), GOSSIP_OK);
+    assert_int_equal(gossip_store_remove(place->path, nullptr, 0), GOSSIP_OK);
+    assert_int_equal(gossip_file_open(place->path, GOSSIP_FILE_CREATE, nullptr, 0, &store),
+                     GOSSIP_OK);
     store->ops->close(store);
-    assert_int_equal(gossip_sqlite_open(place->path, GOSSIP_SQLITE_OPEN, NULL, 0, &store),
+    assert_int_equal(gossip_sqlite_open(place->path, GOSSIP_SQLITE_OPEN, nullptr, 0, &store),
                      GOSSIP_ERR_FOREIGN);
     /* Nobody's. */
     snprintf(name, sizeof(name), "%s.state", place->path);
@@ -789,12 +781,12 @@ static void test_other_stores(void **state)
     assert_non_null(file);
     assert_true(fputs("gossip?\n", file) >= 0);
     assert_int_equal(fclose(file), 0);
-    assert_int_equal(gossip_store_remove(place->path, NULL, 0), GOSSIP_ERR_FOREIGN);
+    assert_int_equal(gossip_store_remove(place->path, nullptr, 0), GOSSIP_ERR_FOREIGN);
     assert_int_equal(access(name, F_OK), 0);
-    assert_int_equal(gossip_file_open(place->directory, GOSSIP_FILE_OPEN, NULL, 0, &store),
+    assert_int_equal(gossip_file_open(place->directory, GOSSIP_FILE_OPEN, nullptr, 0, &store),
                      GOSSIP_ERR_FOREIGN);
     snprintf(name, sizeof(name), "%s/none/clock.json", place->directory);
-    assert_int_equal(gossip_file_open(name, GOSSIP_FILE_CREATE, NULL, 0, &store),
+    assert_int_equal(gossip_file_open(name, GOSSIP_FILE_CREATE, nullptr, 0, &store),
                      GOSSIP_ERR_NOT_FOUND);
 }
 
@@ -816,5 +808,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_other_stores, setup, teardown),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -17,15 +17,13 @@
 /* examples/store_custom.c, without its main(). */
 int custom_store_open(struct gossip_store **ret_store);
 
-static int create_custom(void *context, struct gossip_store **ret_store)
+static int create_custom(void *, struct gossip_store **ret_store)
 {
-    (void)context;
     return custom_store_open(ret_store);
 }
 
-static int create_memory(void *context, struct gossip_store **ret_store)
+static int create_memory(void *, struct gossip_store **ret_store)
 {
-    (void)context;
     return gossip_memory_open(ret_store);
 }
 
@@ -39,50 +37,42 @@ static void make_disk(void)
     assert_non_null(disk);
 }
 
-static int create_sqlite(void *context, struct gossip_store **ret_store)
+static int create_sqlite(void *, struct gossip_store **ret_store)
 {
-    (void)context;
     make_disk();
-    return virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_CREATE, NULL, 0, ret_store);
+    return virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_CREATE, nullptr, 0, ret_store);
 }
 
-static int reopen_sqlite(void *context, struct gossip_store **ret_store)
+static int reopen_sqlite(void *, struct gossip_store **ret_store)
 {
-    (void)context;
-    return virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, NULL, 0, ret_store);
+    return virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, nullptr, 0, ret_store);
 }
 
-static int create_file(void *context, struct gossip_store **ret_store)
+static int create_file(void *, struct gossip_store **ret_store)
 {
-    (void)context;
     make_disk();
-    return virtual_disk_open_file(disk, "clock.json", GOSSIP_FILE_CREATE, NULL, 0, ret_store);
+    return virtual_disk_open_file(disk, "clock.json", GOSSIP_FILE_CREATE, nullptr, 0, ret_store);
 }
 
-static int reopen_file(void *context, struct gossip_store **ret_store)
+static int reopen_file(void *, struct gossip_store **ret_store)
 {
-    (void)context;
-    return virtual_disk_open_file(disk, "clock.json", GOSSIP_FILE_OPEN, NULL, 0, ret_store);
+    return virtual_disk_open_file(disk, "clock.json", GOSSIP_FILE_OPEN, nullptr, 0, ret_store);
 }
 
-static void discard_disk(void *context)
+static void discard_disk(void *)
 {
-    (void)context;
     virtual_disk_destroy(disk);
 }
 
 /* ---- Wrappers. ---- */
 
-static void never_wait(void *context, uint32_t ms)
+static void never_wait(void *, uint32_t)
 {
-    (void)context;
-    (void)ms;
     fail_msg("nothing is full here");
 }
 
-static uint64_t no_time(void *context)
+static uint64_t no_time(void *)
 {
-    (void)context;
     return 0;
 }
 
@@ -106,7 +96,7 @@ static int wrap_in_retry(struct gossip_store *inner, struct gossip_store **ret_s
 
 static int wrap_in_metrics(struct gossip_store *inner, struct gossip_store **ret_store)
 {
-    return gossip_metrics_open(inner, no_time, NULL, ret_store);
+    return gossip_metrics_open(inner, no_time, nullptr, ret_store);
 }
 
 static int wrap_in_logging(struct gossip_store *inner, struct gossip_store **ret_store)
@@ -151,17 +141,17 @@ static void discard_wrapped(void *context)
 {
     const struct wrapping *wrapping = context;
 
-    if (wrapping->inner->discard != NULL)
+    if (wrapping->inner->discard != nullptr)
         wrapping->inner->discard(wrapping->inner->context);
 }
 
 int main(void)
 {
     static const struct store_factory stores[] = {
-        {"custom", create_custom, NULL, NULL, NULL},
-        {"memory", create_memory, NULL, NULL, NULL},
-        {"sqlite", create_sqlite, reopen_sqlite, discard_disk, NULL},
-        {"file", create_file, reopen_file, discard_disk, NULL},
+        {"custom", create_custom, nullptr, nullptr, nullptr},
+        {"memory", create_memory, nullptr, nullptr, nullptr},
+        {"sqlite", create_sqlite, reopen_sqlite, discard_disk, nullptr},
+        {"file", create_file, reopen_file, discard_disk, nullptr},
     };
     static const struct {
         const char *name;
@@ -181,7 +171,7 @@ int main(void)
             struct store_factory factory = {
                 .name = name,
                 .create = create_wrapped,
-                .reopen = stores[j].reopen == NULL ? NULL : reopen_wrapped,
+                .reopen = stores[j].reopen == nullptr ? nullptr : reopen_wrapped,
                 .discard = discard_wrapped,
                 .context = &wrapping,
             };

@@ -17,7 +17,8 @@
 
 /* ---- A store that does as it is told. ---- */
 
-enum { ANSWERS_MAX = 16, RUNS_MAX = 64 };
+constexpr int ANSWERS_MAX = 16;
+constexpr int RUNS_MAX = 64;
 
 struct scripted_store {
     struct gossip_store base;
@@ -71,26 +72,20 @@ static int scripted_load(struct gossip_store *base, gossip_record_visit *visit, 
     return answer(store);
 }
 
-static int scripted_has(struct gossip_store *base, uint32_t author, uint64_t seq)
+static int scripted_has(struct gossip_store *base, uint32_t, uint64_t)
 {
-    (void)author;
-    (void)seq;
     return answer((struct scripted_store *)base);
 }
 
-static int scripted_read(struct gossip_store *base, uint32_t author, uint64_t first, uint64_t last,
+static int scripted_read(struct gossip_store *base, uint32_t, uint64_t, uint64_t,
                          gossip_record_visit *visit, void *context)
 {
-    (void)author;
-    (void)first;
-    (void)last;
     return scripted_load(base, visit, context);
 }
 
-static int scripted_follow(struct gossip_store *base, uint64_t after, gossip_record_visit *visit,
+static int scripted_follow(struct gossip_store *base, uint64_t, gossip_record_visit *visit,
                            void *context)
 {
-    (void)after;
     return scripted_load(base, visit, context);
 }
 
@@ -140,9 +135,8 @@ static void scripted_backup_end(struct gossip_store *base)
     ((struct scripted_store *)base)->calls++;
 }
 
-static const char *scripted_explain(struct gossip_store *base)
+static const char *scripted_explain(struct gossip_store *)
 {
-    (void)base;
     return "it was told to";
 }
 
@@ -220,30 +214,26 @@ static struct gossip_store *retrying(struct scripted_store *inner, uint32_t atte
     return store;
 }
 
-static int take(void *context, const struct gossip_record *record)
+static int take(void *context, const struct gossip_record *)
 {
     unsigned *count = context;
 
-    (void)record;
     (*count)++;
     return 0;
 }
 
-static int refuse_with_full(void *context, const struct gossip_record *record)
+static int refuse_with_full(void *, const struct gossip_record *)
 {
-    (void)context;
-    (void)record;
     return GOSSIP_ERR_FULL;
 }
 
 /* Full, busy and out of memory: again, with a pause that grows by the same each time. */
-static void test_retries_what_changed_nothing(void **state)
+static void test_retries_what_changed_nothing(void **)
 {
     static const int answers[] = {GOSSIP_ERR_FULL, GOSSIP_ERR_LOCKED, GOSSIP_ERR_NOMEM};
     struct scripted_store *inner = scripted(answers, COUNT(answers));
     struct gossip_store *store = retrying(inner, 5);
 
-    (void)state;
     assert_int_equal(save_number(store, 1), GOSSIP_OK);
     assert_int_equal(inner->calls, 4);
     assert_int_equal(wait_count, 3);
@@ -256,13 +246,12 @@ static void test_retries_what_changed_nothing(void **state)
 }
 
 /* A save whose outcome is unknown is not made again; nor is one that would be refused again. */
-static void test_never_retries_the_rest(void **state)
+static void test_never_retries_the_rest(void **)
 {
     static const int errors[] = {GOSSIP_ERR_IO,        GOSSIP_ERR_DAMAGED, GOSSIP_ERR_INVALID,
                                  GOSSIP_ERR_EXISTS,    GOSSIP_ERR_FOREIGN, GOSSIP_ERR_PERMISSION,
                                  GOSSIP_ERR_NOT_FOUND, GOSSIP_ERR_LIMIT};
 
-    (void)state;
     for (size_t i = 0; i < COUNT(errors); i++) {
         struct scripted_store *inner = scripted(&errors[i], 1);
         struct gossip_store *store = retrying(inner, 5);
@@ -275,20 +264,19 @@ static void test_never_retries_the_rest(void **state)
 }
 
 /* After full, an unknown outcome: that ends it. */
-static void test_stops_at_an_unknown_outcome(void **state)
+static void test_stops_at_an_unknown_outcome(void **)
 {
     static const int answers[] = {GOSSIP_ERR_FULL, GOSSIP_ERR_IO, GOSSIP_OK};
     struct scripted_store *inner = scripted(answers, COUNT(answers));
     struct gossip_store *store = retrying(inner, 5);
 
-    (void)state;
     assert_int_equal(save_number(store, 1), GOSSIP_ERR_IO);
     assert_int_equal(inner->calls, 2);
     store->ops->close(store);
 }
 
 /* Once attempts are used up a save is over: it never comes back over a newer one. */
-static void test_no_older_state_over_a_newer(void **state)
+static void test_no_older_state_over_a_newer(void **)
 {
     static const int answers[] = {GOSSIP_ERR_FULL, GOSSIP_ERR_FULL, GOSSIP_ERR_FULL,
                                   GOSSIP_OK,       GOSSIP_ERR_FULL, GOSSIP_OK};
@@ -296,7 +284,6 @@ static void test_no_older_state_over_a_newer(void **state)
     struct gossip_store *store = retrying(inner, 3);
     uint64_t newest = 0;
 
-    (void)state;
     assert_int_equal(save_number(store, 1), GOSSIP_ERR_FULL);
     assert_int_equal(inner->save_count, 3);
     assert_int_equal(wait_count, 2);
@@ -313,14 +300,13 @@ static void test_no_older_state_over_a_newer(void **state)
 }
 
 /* What was shown is not shown twice, and what a visit says is not the store's. */
-static void test_retries_of_reads(void **state)
+static void test_retries_of_reads(void **)
 {
     static const int answers[] = {GOSSIP_ERR_NOMEM};
     struct scripted_store *inner = scripted(answers, 1);
     struct gossip_store *store = retrying(inner, 5);
     unsigned shown = 0;
 
-    (void)state;
     assert_int_equal(store->ops->load(store, take, &shown), GOSSIP_OK);
     assert_int_equal(inner->calls, 2);
     store->ops->close(store);
@@ -336,19 +322,18 @@ static void test_retries_of_reads(void **state)
     inner = scripted(answers, 0);
     inner->shows = 2;
     store = retrying(inner, 5);
-    assert_int_equal(store->ops->read(store, 0, 1, 2, refuse_with_full, NULL), GOSSIP_ERR_FULL);
+    assert_int_equal(store->ops->read(store, 0, 1, 2, refuse_with_full, nullptr), GOSSIP_ERR_FULL);
     assert_int_equal(inner->calls, 1);
     store->ops->close(store);
 }
 
 /* A step that failed has ended its backup. */
-static void test_backup_steps_are_not_retried(void **state)
+static void test_backup_steps_are_not_retried(void **)
 {
     static const int answers[] = {GOSSIP_ERR_FULL, GOSSIP_OK, GOSSIP_ERR_FULL};
     struct scripted_store *inner = scripted(answers, COUNT(answers));
     struct gossip_store *store = retrying(inner, 5);
 
-    (void)state;
     assert_int_equal(store->ops->backup_begin(store, "there"), GOSSIP_OK);
     assert_int_equal(store->ops->backup_step(store), GOSSIP_ERR_FULL);
     assert_int_equal(inner->calls, 3);
@@ -357,22 +342,21 @@ static void test_backup_steps_are_not_retried(void **state)
     store->ops->close(store);
 }
 
-static void test_retry_options(void **state)
+static void test_retry_options(void **)
 {
     struct gossip_retry_options good = {
         .size = sizeof(good), .attempts = 100, .backoff_ms = 60000, .wait = note_wait};
     struct gossip_retry_options bad[5];
-    struct scripted_store *inner = scripted(NULL, 0);
+    struct scripted_store *inner = scripted(nullptr, 0);
     struct gossip_store *store;
 
-    (void)state;
     for (size_t i = 0; i < COUNT(bad); i++)
         bad[i] = good;
     bad[0].size--;
     bad[1].attempts = 0;
     bad[2].attempts = 101;
     bad[3].backoff_ms = 60001;
-    bad[4].wait = NULL;
+    bad[4].wait = nullptr;
     for (size_t i = 0; i < COUNT(bad); i++)
         assert_int_equal(gossip_retry_open(&inner->base, &bad[i], &store), GOSSIP_ERR_INVALID);
     assert_false(closed);
@@ -392,7 +376,7 @@ static uint64_t tick(void *context)
     return ticks[tick_count++];
 }
 
-static void test_metrics(void **state)
+static void test_metrics(void **)
 {
     static const int answers[] = {GOSSIP_OK, GOSSIP_ERR_FULL, GOSSIP_OK, 1, 0, GOSSIP_OK};
     static const uint64_t times[] = {0, 5, 10, 10, 20, 21, 30, 1000, 2000, 1999, 3000, 3002};
@@ -404,10 +388,9 @@ static void test_metrics(void **state)
     struct gossip_store *store;
     unsigned shown = 0;
 
-    (void)state;
     memcpy(ticks, times, sizeof(times));
     tick_count = 0;
-    assert_int_equal(gossip_metrics_open(&inner->base, tick, NULL, &store), GOSSIP_OK);
+    assert_int_equal(gossip_metrics_open(&inner->base, tick, nullptr, &store), GOSSIP_OK);
     assert_int_equal(save_number(store, 1), GOSSIP_OK);       /* 5 */
     assert_int_equal(save_number(store, 2), GOSSIP_ERR_FULL); /* 0 */
     assert_int_equal(save_number(store, 3), GOSSIP_OK);       /* 1 */
@@ -450,7 +433,7 @@ static void note_line(void *context, const struct gossip_store_line *line)
     strcpy(lines[line_count++], line->text);
 }
 
-static void test_logging(void **state)
+static void test_logging(void **)
 {
     static const int answers[] = {GOSSIP_OK, GOSSIP_ERR_FULL, 1, 0, 0, 1};
     static const char *const expected[] = {
@@ -465,7 +448,6 @@ static void test_logging(void **state)
     struct scripted_store *inner = scripted(answers, COUNT(answers));
     struct gossip_store *store;
 
-    (void)state;
     line_count = 0;
     assert_int_equal(gossip_logging_open(&inner->base, note_line, lines, &store), GOSSIP_OK);
     assert_int_equal(save_number(store, 1), GOSSIP_OK);
@@ -479,7 +461,7 @@ static void test_logging(void **state)
     assert_int_equal(store->ops->backup_step(store), 0);
     assert_int_equal(store->ops->backup_step(store), 1);
     inner->shows = 1;
-    assert_int_equal(store->ops->load(store, refuse_with_full, NULL), GOSSIP_ERR_FULL);
+    assert_int_equal(store->ops->load(store, refuse_with_full, nullptr), GOSSIP_ERR_FULL);
     assert_false(last_line.is_failure);
     assert_int_equal(last_line.records, 1);
     assert_int_equal(line_count, COUNT(expected));
@@ -489,15 +471,14 @@ static void test_logging(void **state)
 }
 
 /* Every call comes through with its arguments, and brings back what it should. */
-static void test_every_call_is_handed_on(void **state)
+static void test_every_call_is_handed_on(void **)
 {
-    struct scripted_store *inner = scripted(NULL, 0);
+    struct scripted_store *inner = scripted(nullptr, 0);
     struct gossip_side side = {.mark = 78};
     struct gossip_marker marker = {.crashes = 6};
     uint8_t fingerprint[GOSSIP_HASH_SIZE];
     struct gossip_store *store;
 
-    (void)state;
     line_count = 0;
     assert_int_equal(gossip_logging_open(&inner->base, note_line, lines, &store), GOSSIP_OK);
     assert_int_equal(store->ops->abilities, inner->base.ops->abilities);
@@ -524,7 +505,7 @@ static void test_every_call_is_handed_on(void **state)
 }
 
 /* Over one another: what the retry above tries again, the ones below see each time. */
-static void test_wrappers_compose(void **state)
+static void test_wrappers_compose(void **)
 {
     static const int answers[] = {GOSSIP_ERR_FULL, GOSSIP_ERR_FULL, GOSSIP_OK};
     const struct gossip_retry_options options = {.size = sizeof(options),
@@ -538,12 +519,11 @@ static void test_wrappers_compose(void **state)
     struct gossip_store *logging;
     struct gossip_store *retry;
 
-    (void)state;
     wait_count = 0;
     line_count = 0;
     tick_count = 0;
     memset(ticks, 0, sizeof(ticks));
-    assert_int_equal(gossip_metrics_open(&inner->base, tick, NULL, &metrics), GOSSIP_OK);
+    assert_int_equal(gossip_metrics_open(&inner->base, tick, nullptr, &metrics), GOSSIP_OK);
     assert_int_equal(gossip_logging_open(metrics, note_line, lines, &logging), GOSSIP_OK);
     assert_int_equal(gossip_retry_open(logging, &options, &retry), GOSSIP_OK);
     assert_int_equal(save_number(retry, 1), GOSSIP_OK);
@@ -572,5 +552,5 @@ int main(void)
         cmocka_unit_test(test_wrappers_compose),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -15,7 +15,7 @@
 
 #include "gossip/base/bytes.h"
 
-enum { OTHER_USER = 65534 };
+constexpr int OTHER_USER = 65534;
 
 static struct gossip_author_record author;
 static struct twin *twin;
@@ -118,7 +118,8 @@ static void test_root_gives_it_to_the_owner_of_the_store(void **)
 /* Under a user of its own, so that it sweeps no twin of another test. */
 static void test_stale_twins_are_swept(void **)
 {
-    enum { STALE = 400, KEPT = 256 };
+    constexpr int STALE = 400;
+    constexpr int KEPT = 256;
     const struct owner owner = {.is_known = true, .user = 100000 + (uid_t)getpid()};
     const struct timespec long_ago[2] = {};
     struct twin *running;

@@ -14,7 +14,8 @@
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
-enum { SEEDS = 400, SECTOR = VIRTUAL_SECTOR_SIZE };
+constexpr int SEEDS = 400;
+constexpr int SECTOR = VIRTUAL_SECTOR_SIZE;
 
 /* ---- Hands. ---- */
 
@@ -81,7 +82,7 @@ static void settle(struct virtual_disk *disk, const char *name, int value, uint6
     assert_int_equal(fill(disk, name, 0, value, size), 0);
     assert_int_equal(sync_file(disk, name), 0);
     assert_int_equal(virtual_sync_directory(disk), 0);
-    assert_false(virtual_disk_is_unsynced(disk, NULL));
+    assert_false(virtual_disk_is_unsynced(disk, nullptr));
 }
 
 static bool exists(const struct virtual_disk *disk, const char *name)
@@ -121,11 +122,10 @@ static void crash(struct virtual_disk *disk, enum virtual_damage damage)
 /* ---- What a crash leaves. ---- */
 
 /* Such a file has its bytes only once while it is closed. */
-static void test_large_file(void **state)
+static void test_large_file(void **)
 {
     struct virtual_disk *disk = make(1);
 
-    (void)state;
     assert_int_equal(fill(disk, "a", 300000, 1, 1), 0);
     settle(disk, "a", 1, 100);
     assert_true(virtual_disk_flip(disk, "a", 99, 1));
@@ -135,16 +135,15 @@ static void test_large_file(void **state)
     virtual_disk_destroy(disk);
 }
 
-static void test_contents_last_once_synced(void **state)
+static void test_contents_last_once_synced(void **)
 {
     struct virtual_disk *disk = make(1);
 
-    (void)state;
     settle(disk, "a", 1, 100);
     assert_int_equal(fill(disk, "a", 50, 2, 100), 0);
     assert_int_equal(virtual_disk_size(disk, "a"), 150);
     assert_true(virtual_disk_is_unsynced(disk, "a"));
-    assert_true(virtual_disk_is_unsynced(disk, NULL));
+    assert_true(virtual_disk_is_unsynced(disk, nullptr));
     assert_false(virtual_disk_is_unsynced(disk, "b"));
     crash(disk, VIRTUAL_DAMAGE_LOST);
     assert_int_equal(run_of(disk, "a", 0, 1), 100);
@@ -153,7 +152,7 @@ static void test_contents_last_once_synced(void **state)
     assert_int_equal(fill(disk, "a", 50, 2, 100), 0);
     assert_int_equal(cut(disk, "a", 120), 0);
     assert_int_equal(sync_file(disk, "a"), 0);
-    assert_false(virtual_disk_is_unsynced(disk, NULL));
+    assert_false(virtual_disk_is_unsynced(disk, nullptr));
     assert_int_equal(cut(disk, "a", 10), 0);
     crash(disk, VIRTUAL_DAMAGE_LOST);
     assert_int_equal(run_of(disk, "a", 50, 2), 70);
@@ -169,11 +168,10 @@ static void test_contents_last_once_synced(void **state)
     virtual_disk_destroy(disk);
 }
 
-static void test_names_last_once_the_directory_is_synced(void **state)
+static void test_names_last_once_the_directory_is_synced(void **)
 {
     struct virtual_disk *disk = make(1);
 
-    (void)state;
     assert_int_equal(fill(disk, "a", 0, 1, 100), 0);
     assert_int_equal(sync_file(disk, "a"), 0);
     assert_true(virtual_disk_is_unsynced(disk, "a"));
@@ -207,11 +205,10 @@ static void test_names_last_once_the_directory_is_synced(void **state)
 }
 
 /* The process died and the machine did not: what was not synced is there, and still not synced. */
-static void test_no_damage(void **state)
+static void test_no_damage(void **)
 {
     struct virtual_disk *disk = make(1);
 
-    (void)state;
     settle(disk, "a", 1, 100);
     assert_int_equal(fill(disk, "a", 0, 2, 50), 0);
     assert_int_equal(fill(disk, "b", 0, 3, 50), 0);
@@ -228,16 +225,17 @@ static void test_no_damage(void **state)
 }
 
 /* Over two files: all writes up to one, that one from its start up to some byte, none after. */
-static void test_torn(void **state)
+static void test_torn(void **)
 {
-    enum { WRITES = 6, SIZE = 2 * SECTOR, HALF = SIZE / 2 };
-    unsigned seen[WRITES + 1] = {0};
+    constexpr int WRITES = 6;
+    constexpr int SIZE = 2 * SECTOR;
+    constexpr int HALF = SIZE / 2;
+    unsigned seen[WRITES + 1] = {};
     unsigned nothing = 0;
     unsigned half = 0;
     unsigned sector = 0;
     unsigned other = 0;
 
-    (void)state;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         struct virtual_disk *disk = make(seed);
         struct virtual_disk_stats stats;
@@ -281,11 +279,10 @@ static void test_torn(void **state)
 }
 
 /* The write over which the machine dies lasts in part, but only torn. */
-static void test_dying_write(void **state)
+static void test_dying_write(void **)
 {
-    unsigned parts[VIRTUAL_DAMAGES] = {0};
+    unsigned parts[VIRTUAL_DAMAGES] = {};
 
-    (void)state;
     for (uint64_t seed = 1; seed <= 100; seed++) {
         for (enum virtual_damage damage = 0; damage < VIRTUAL_DAMAGES; damage++) {
             struct virtual_disk *disk = make(seed);
@@ -294,7 +291,7 @@ static void test_dying_write(void **state)
             virtual_disk_crash_at(disk, 1);
             assert_int_equal(fill(disk, "a", 0, 2, 1000), EIO);
             assert_true(virtual_disk_is_crashed(disk));
-            assert_false(virtual_disk_is_unsynced(disk, NULL));
+            assert_false(virtual_disk_is_unsynced(disk, nullptr));
             virtual_disk_restart(disk, damage);
             parts[damage] += run_of(disk, "a", 0, 2) > 0;
             assert_int_equal(virtual_disk_size(disk, "a"), 1000);
@@ -308,17 +305,17 @@ static void test_dying_write(void **state)
 }
 
 /* Each sector is there or not, whatever became of those before; and each name. */
-static void test_shuffled(void **state)
+static void test_shuffled(void **)
 {
-    enum { SECTORS = 8, NAMES = 4 };
+    constexpr int SECTORS = 8;
+    constexpr int NAMES = 4;
     static const char *const names[NAMES] = {"b", "c", "d", "e"};
-    unsigned kept[SECTORS] = {0};
+    unsigned kept[SECTORS] = {};
     unsigned out_of_order = 0;
-    unsigned created[NAMES] = {0};
+    unsigned created[NAMES] = {};
     unsigned renamed = 0;
     unsigned deleted = 0;
 
-    (void)state;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         struct virtual_disk *disk = make(seed);
         bool missed = false;
@@ -363,7 +360,7 @@ static void test_shuffled(void **state)
 
 /* ---- Faults. ---- */
 
-static void test_nothing_works_after_a_crash(void **state)
+static void test_nothing_works_after_a_crash(void **)
 {
     struct virtual_disk *disk = make(1);
     struct explanation explanation;
@@ -374,7 +371,6 @@ static void test_nothing_works_after_a_crash(void **state)
     uint8_t byte;
     bool is_there;
 
-    (void)state;
     settle(disk, "a", 1, 10);
     assert_int_equal(virtual_open(disk, "a", false, &file), 0);
     operations = virtual_disk_operations(disk);
@@ -398,9 +394,8 @@ static void test_nothing_works_after_a_crash(void **state)
 }
 
 /* Whichever of these is the one, it and all after it have no effect. */
-static void test_crash_at(void **state)
+static void test_crash_at(void **)
 {
-    (void)state;
     for (uint64_t at = 1; at <= 9; at++) {
         struct virtual_disk *disk = make(1);
         int numbers[8];
@@ -471,9 +466,8 @@ static int do_one(struct virtual_disk *disk, enum virtual_operation operation)
     return -1;
 }
 
-static void test_failures_by_kind_and_number(void **state)
+static void test_failures_by_kind_and_number(void **)
 {
-    (void)state;
     for (enum virtual_operation kind = 0; kind < VIRTUAL_OPERATIONS; kind++) {
         struct virtual_disk *disk = make(1);
         struct virtual_disk_stats before;
@@ -503,11 +497,10 @@ static void test_failures_by_kind_and_number(void **state)
     }
 }
 
-static void test_failing_write_writes_a_beginning(void **state)
+static void test_failing_write_writes_a_beginning(void **)
 {
     unsigned some = 0;
 
-    (void)state;
     for (uint64_t seed = 1; seed <= 50; seed++) {
         struct virtual_disk *disk = make(seed);
         uint64_t done;
@@ -524,12 +517,11 @@ static void test_failing_write_writes_a_beginning(void **state)
 }
 
 /* As on Linux: what a failed sync has not written is shown, and no later sync writes it. */
-static void test_failing_sync(void **state)
+static void test_failing_sync(void **)
 {
-    enum { SECTORS = 8 };
+    constexpr int SECTORS = 8;
     unsigned lasting = 0;
 
-    (void)state;
     for (uint64_t seed = 1; seed <= 50; seed++) {
         struct virtual_disk *disk = make(seed);
         unsigned now = 0;
@@ -556,11 +548,10 @@ static void test_failing_sync(void **state)
     assert_in_range(lasting, 50 * SECTORS / 3, 50 * SECTORS * 3 / 4);
 }
 
-static void test_failing_sync_of_names(void **state)
+static void test_failing_sync_of_names(void **)
 {
     unsigned lasting = 0;
 
-    (void)state;
     for (uint64_t seed = 1; seed <= 50; seed++) {
         struct virtual_disk *disk = make(seed);
 
@@ -584,12 +575,11 @@ static void test_failing_sync_of_names(void **state)
     assert_in_range(lasting, 25, 65);
 }
 
-static void test_full(void **state)
+static void test_full(void **)
 {
     struct virtual_disk *disk = make(1);
     struct virtual_disk_stats stats;
 
-    (void)state;
     settle(disk, "a", 1, 100);
     virtual_disk_set_room(disk, 150);
     assert_int_equal(virtual_disk_used(disk), 100);
@@ -610,11 +600,10 @@ static void test_full(void **state)
     virtual_disk_destroy(disk);
 }
 
-static void test_delays(void **state)
+static void test_delays(void **)
 {
     struct virtual_disk *disk = make(1);
 
-    (void)state;
     settle(disk, "a", 1, 100);
     assert_int_equal(virtual_disk_take_delay(disk), 0);
     virtual_disk_set_delay(disk, VIRTUAL_SYNC, 1000);
@@ -628,12 +617,11 @@ static void test_delays(void **state)
     virtual_disk_destroy(disk);
 }
 
-static void test_directory_has_an_end(void **state)
+static void test_directory_has_an_end(void **)
 {
     struct virtual_disk *disk = make(1);
     char name[16];
 
-    (void)state;
     for (unsigned i = 0; i < VIRTUAL_NAMES_MAX; i++) {
         snprintf(name, sizeof(name), "f%u", i);
         assert_int_equal(fill(disk, name, 0, 1, 1), 0);
@@ -648,13 +636,12 @@ static void test_directory_has_an_end(void **state)
 
 /* ---- Images, bits and hashes. ---- */
 
-static void test_images(void **state)
+static void test_images(void **)
 {
     struct virtual_disk *disk = make(1);
     struct virtual_disk_image *shown;
     struct virtual_disk_image *durable;
 
-    (void)state;
     settle(disk, "a", 1, 100);
     assert_int_equal(fill(disk, "a", 0, 2, 200), 0);
     assert_int_equal(fill(disk, "b", 0, 3, 10), 0);
@@ -666,30 +653,29 @@ static void test_images(void **state)
     assert_int_equal(fill(disk, "c", 0, 4, 10), 0);
 
     assert_true(virtual_disk_restore(disk, durable));
-    assert_false(virtual_disk_is_unsynced(disk, NULL));
+    assert_false(virtual_disk_is_unsynced(disk, nullptr));
     assert_int_equal(run_of(disk, "a", 0, 1), 100);
     assert_int_equal(virtual_disk_size(disk, "a"), 100);
     assert_false(exists(disk, "b"));
     assert_false(exists(disk, "c"));
 
     assert_true(virtual_disk_restore(disk, shown));
-    assert_false(virtual_disk_is_unsynced(disk, NULL));
+    assert_false(virtual_disk_is_unsynced(disk, nullptr));
     crash(disk, VIRTUAL_DAMAGE_LOST);
     assert_int_equal(run_of(disk, "a", 0, 2), 200);
     assert_int_equal(run_of(disk, "b", 0, 3), 10);
     assert_false(exists(disk, "c"));
     virtual_disk_image_destroy(shown);
     virtual_disk_image_destroy(durable);
-    virtual_disk_image_destroy(NULL);
+    virtual_disk_image_destroy(nullptr);
     virtual_disk_destroy(disk);
 }
 
-static void test_flip(void **state)
+static void test_flip(void **)
 {
     struct virtual_disk *disk = make(1);
     struct virtual_disk_stats stats;
 
-    (void)state;
     settle(disk, "a", 1, 100);
     assert_true(virtual_disk_flip(disk, "a", 99, 7));
     assert_int_equal(byte_at(disk, "a", 99), 0x81);
@@ -702,13 +688,12 @@ static void test_flip(void **state)
     virtual_disk_destroy(disk);
 }
 
-static void test_hash_tells_apart(void **state)
+static void test_hash_tells_apart(void **)
 {
     struct virtual_disk *disk = make(1);
     uint64_t hashes[7];
     unsigned count = 0;
 
-    (void)state;
     hashes[count++] = virtual_disk_hash(disk);
     assert_int_equal(fill(disk, "a", 0, 1, 100), 0);
     hashes[count++] = virtual_disk_hash(disk);
@@ -753,9 +738,8 @@ static uint64_t ordeal(uint64_t seed)
 }
 
 /* With every compiler, on every machine of this byte order. */
-static void test_same_seed_same_disk(void **state)
+static void test_same_seed_same_disk(void **)
 {
-    (void)state;
     assert_int_equal(ordeal(1), ordeal(1));
     assert_true(ordeal(1) != ordeal(2));
     assert_int_equal(ordeal(1), UINT64_C(0xa8ef850531d36cd6));
@@ -766,7 +750,7 @@ static void test_same_seed_same_disk(void **state)
 static struct gossip_store *open_store(struct virtual_disk *disk, enum gossip_sqlite_mode mode)
 {
     char explanation[512] = "";
-    struct gossip_store *store = NULL;
+    struct gossip_store *store = nullptr;
     int error =
         virtual_disk_open_store(disk, "node.db", mode, explanation, sizeof(explanation), &store);
 
@@ -799,15 +783,14 @@ static uint64_t load_number(struct gossip_store *store)
     return number;
 }
 
-static void test_store_is_locked(void **state)
+static void test_store_is_locked(void **)
 {
     struct virtual_disk *disk = make(1);
     struct virtual_disk *other = make(1);
     struct gossip_store *store = open_store(disk, GOSSIP_SQLITE_CREATE);
-    struct gossip_store *second = NULL;
+    struct gossip_store *second = nullptr;
     char explanation[512] = "";
 
-    (void)state;
     assert_int_equal(virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, explanation,
                                              sizeof(explanation), &second),
                      GOSSIP_ERR_LOCKED);
@@ -828,14 +811,13 @@ static void test_store_is_locked(void **state)
     virtual_disk_destroy(other);
 }
 
-static void test_store_of_a_dead_machine(void **state)
+static void test_store_of_a_dead_machine(void **)
 {
     struct virtual_disk *disk = make(1);
     struct gossip_store *store = open_store(disk, GOSSIP_SQLITE_CREATE);
     uint64_t operations;
     uint64_t hash;
 
-    (void)state;
     assert_int_equal(save_number(store, 1), GOSSIP_OK);
     assert_false(virtual_disk_is_unsynced(disk, "node.db-wal"));
     virtual_disk_crash(disk);
@@ -852,17 +834,17 @@ static void test_store_of_a_dead_machine(void **state)
     virtual_disk_destroy(disk);
 }
 
-static void test_store_reads_a_bad_sector(void **state)
+static void test_store_reads_a_bad_sector(void **)
 {
     struct virtual_disk *disk = make(1);
     struct gossip_store *store = open_store(disk, GOSSIP_SQLITE_CREATE);
 
-    (void)state;
     assert_int_equal(save_number(store, 1), GOSSIP_OK);
     store->ops->close(store);
     virtual_disk_fail(disk, VIRTUAL_READ, 1, UINT64_MAX);
-    assert_int_equal(virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, NULL, 0, &store),
-                     GOSSIP_ERR_IO);
+    assert_int_equal(
+        virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_OPEN, nullptr, 0, &store),
+        GOSSIP_ERR_IO);
     virtual_disk_destroy(disk);
 }
 
@@ -883,11 +865,10 @@ static uint64_t hash_after_saves(uint64_t seed)
 }
 
 /* The salt in SQLite's log is random. */
-static void test_install_decides_about_randomness(void **state)
+static void test_install_decides_about_randomness(void **)
 {
     uint64_t first = hash_after_saves(1);
 
-    (void)state;
     assert_true(hash_after_saves(1) == first);
     assert_true(hash_after_saves(2) != first);
     assert_true(hash_after_saves(1) == first);
@@ -922,5 +903,5 @@ int main(void)
         cmocka_unit_test(test_install_decides_about_randomness),
     };
 
-    return cmocka_run_group_tests_name("virtual disk", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("virtual disk", tests, nullptr, nullptr);
 }

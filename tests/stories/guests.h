@@ -8,7 +8,9 @@
 #include "gossip/library/admin/member_expiry.h"
 #include "gossip/renewal.h"
 
-enum { EXPIRY_S = 100, EXPIRY_MS = 1000 * EXPIRY_S, GUEST = GOSSIP_EXPIRE_AFTER(EXPIRY_S) };
+constexpr int EXPIRY_S = 100;
+constexpr int EXPIRY_MS = 1000 * EXPIRY_S;
+constexpr int GUEST = GOSSIP_EXPIRE_AFTER(EXPIRY_S);
 
 static inline bool is_out(const struct gossip *gossip, const uint8_t *key)
 {

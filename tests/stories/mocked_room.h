@@ -8,7 +8,11 @@
 #include "gossip/format/token.h"
 #include "gossip/view.h"
 
-enum { MIB = 1 << 20, TTL_MS = 5000, TURN_MS = 2000, PATIENCE_MS = 128000, NEVER_MS = 200000 };
+constexpr int MIB = 1 << 20;
+constexpr int TTL_MS = 5000;
+constexpr int TURN_MS = 2000;
+constexpr int PATIENCE_MS = 128000;
+constexpr int NEVER_MS = 200000;
 
 static inline size_t count_values(struct gossip *gossip)
 {
@@ -24,13 +28,11 @@ static inline size_t count_values(struct gossip *gossip)
     return count;
 }
 
-enum {
-    LIMIT = 16 * MIB,
-    STEP = LIMIT / 16,
-    USABLE = 12 * MIB,
-    PRUNES_AT = USABLE - 2 * STEP,
-    FULL_AT = USABLE - STEP - STEP / 8,
-};
+constexpr int LIMIT = 16 * MIB;
+constexpr int STEP = LIMIT / 16;
+constexpr int USABLE = 12 * MIB;
+constexpr int PRUNES_AT = USABLE - 2 * STEP;
+constexpr int FULL_AT = USABLE - STEP - STEP / 8;
 
 /* What the store and the saver say of their room. */
 static struct gossip_usage usage;
@@ -38,16 +40,14 @@ static uint64_t others;
 static uint64_t store_limit;
 static struct gossip_table_ops mocked_ops;
 
-static inline int measure_store(struct gossip_table *table, struct gossip_usage *ret_usage)
+static inline int measure_store(struct gossip_table *, struct gossip_usage *ret_usage)
 {
-    (void)table;
     *ret_usage = usage;
     return GOSSIP_OK;
 }
 
-static inline void limit_store(struct gossip_table *table, uint64_t bytes)
+static inline void limit_store(struct gossip_table *, uint64_t bytes)
 {
-    (void)table;
     store_limit = bytes;
 }
 
@@ -59,31 +59,25 @@ static struct mock_saver {
     unsigned discarded;
 } saver;
 
-static inline int write_export(struct gossip_saver *base, const uint8_t *bytes, size_t size)
+static inline int write_export(struct gossip_saver *, const uint8_t *, size_t)
 {
-    (void)base;
-    (void)bytes;
-    (void)size;
     return saver.write_error;
 }
 
-static inline int finish_export(struct gossip_saver *base, const char **ret_name)
+static inline int finish_export(struct gossip_saver *, const char **ret_name)
 {
-    (void)base;
     *ret_name = "export";
     saver.finished += saver.finish_error == GOSSIP_OK;
     return saver.finish_error;
 }
 
-static inline void discard_export(struct gossip_saver *base)
+static inline void discard_export(struct gossip_saver *)
 {
-    (void)base;
     saver.discarded++;
 }
 
-static inline int measure_exports(struct gossip_saver *base, uint64_t *ret_bytes)
+static inline int measure_exports(struct gossip_saver *, uint64_t *ret_bytes)
 {
-    (void)base;
     *ret_bytes = others;
     return GOSSIP_OK;
 }

@@ -6,10 +6,8 @@
 
 #include "gossip/base/bytes.h"
 
-enum {
-    BODY_MAX = 4096,
-    TEXT_SIZE = 32,
-};
+constexpr int BODY_MAX = 4096;
+constexpr int TEXT_SIZE = 32;
 
 static void require(bool holds, const char *what)
 {
@@ -23,7 +21,7 @@ static void *allocate(size_t count, size_t size)
 {
     void *memory = calloc(count, size);
 
-    require(memory != NULL, "out of memory");
+    require(memory != nullptr, "out of memory");
     return memory;
 }
 
@@ -452,7 +450,7 @@ static void evict(struct order_set *set, unsigned key)
     }
     qsort(last, count, sizeof(*last), compare_last);
     eviction_make(set->crypto,
-                  &(struct signer){set->cluster->key, by_cluster ? NULL : set->keys[0]->key,
+                  &(struct signer){set->cluster->key, by_cluster ? nullptr : set->keys[0]->key,
                                    by_cluster ? set->cluster->secret : set->keys[0]->secret},
                   set->keys[key]->key, last, count, eviction);
     for (size_t i = 0; i < set->author_count; i++) {
@@ -493,7 +491,7 @@ static struct set_piece *add_piece(struct order_set *set)
     if (set->piece_count == set->piece_capacity) {
         set->piece_capacity = set->piece_capacity == 0 ? 64 : set->piece_capacity * 2;
         set->pieces = realloc(set->pieces, set->piece_capacity * sizeof(*set->pieces));
-        require(set->pieces != NULL, "out of memory");
+        require(set->pieces != nullptr, "out of memory");
     }
     memset(&set->pieces[set->piece_count], 0, sizeof(*set->pieces));
     return &set->pieces[set->piece_count++];
@@ -717,7 +715,7 @@ static void show_all(struct order_set *set)
     }
     set->log = allocate(count + 1, sizeof(*set->log));
     while (set->log_count < count) {
-        struct set_author *next = NULL;
+        struct set_author *next = nullptr;
 
         for (size_t i = 0; i < set->author_count; i++) {
             struct set_author *author = &set->authors[i];
@@ -727,12 +725,12 @@ static void show_all(struct order_set *set)
             if (author->have == have[i] || !is_satisfied(set, trunk->events[author->have]))
                 continue;
             event = trunk->events[author->have];
-            if (next == NULL || event->hlc < trunk_of(next)->events[next->have]->hlc ||
+            if (next == nullptr || event->hlc < trunk_of(next)->events[next->have]->hlc ||
                 (event->hlc == trunk_of(next)->events[next->have]->hlc &&
                  memcmp(author->id, next->id, GOSSIP_ID_SIZE) < 0))
                 next = author;
         }
-        require(next != NULL, "delivered events wait in a circle");
+        require(next != nullptr, "delivered events wait in a circle");
         set->log[set->log_count++] = trunk_of(next)->events[next->have++];
     }
 }
@@ -758,7 +756,7 @@ void order_set_make(struct order_set *set, uint64_t seed, const struct gossip_cr
 
 void order_set_clear(struct order_set *set)
 {
-    while (set->events != NULL) {
+    while (set->events != nullptr) {
         struct set_event *event = set->events;
 
         set->events = event->next;

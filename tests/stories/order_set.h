@@ -13,15 +13,13 @@
 #include "gossip/format/proof.h"
 #include "gossip/base/splitmix.h"
 
-enum {
-    SET_KEYS_MAX = 4,
-    SET_AUTHORS_MAX = 6,
-    SET_BRANCHES_MAX = 4,
-    SET_EVENTS_MAX = 160, /* Of one branch. */
-    SET_ENTRIES_MAX = SET_AUTHORS_MAX + 1,
-    SET_PROOFS_MAX = 8, /* Of one author. */
-    SET_NOBODY = SET_AUTHORS_MAX,
-};
+constexpr int SET_KEYS_MAX = 4;
+constexpr int SET_AUTHORS_MAX = 6;
+constexpr int SET_BRANCHES_MAX = 4;
+constexpr int SET_EVENTS_MAX = 160; /* Of one branch. */
+constexpr int SET_ENTRIES_MAX = SET_AUTHORS_MAX + 1;
+constexpr int SET_PROOFS_MAX = 8; /* Of one author. */
+constexpr int SET_NOBODY = SET_AUTHORS_MAX;
 
 /* What an event names: an author, or nobody that there is, and a seq. */
 struct set_entry {

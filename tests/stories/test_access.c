@@ -21,7 +21,10 @@
 #include "gossip/sync/send/uplink.h"
 #include "tests/campaign/site.h"
 
-enum { NODES = 10, SITE = NODES - 1, SEEDS = 3, MEGABYTE = 1000000 };
+constexpr int NODES = 10;
+constexpr int SITE = NODES - 1;
+constexpr int SEEDS = 3;
+constexpr int MEGABYTE = 1000000;
 
 static const struct virtual_access wide;
 static const struct virtual_access megabit = {
@@ -138,7 +141,7 @@ static struct world *begin_metered(struct story *story, unsigned also_metered)
             core_of(world, i)->options.flags |= GOSSIP_SINGLE_COPY;
         /* What the nodes have told each other is from before they had the option. */
         for (size_t j = 0; j < NODES - 1; j++)
-            core_of(world, i)->peers.items[j]->fitness = (struct fitness){0};
+            core_of(world, i)->peers.items[j]->fitness = (struct fitness){};
     }
     world_run(world, 5 * STORY_MINUTE_MS);
     return world;
@@ -397,7 +400,7 @@ STORY(writer_finds_that_its_line_has_got_worse, .stores = IN_MEMORY, .seeds = 5,
         .down = MEGABYTE, .up = MEGABYTE, .queue_ms = ACCESS_QUEUE_MS, .latency_ms = 20};
     static const struct virtual_access after = {
         .down = MEGABYTE, .up = 256 * ACCESS_KBIT, .queue_ms = ACCESS_QUEUE_MS, .latency_ms = 20};
-    struct world *world = story_begin_with(story, NODES, &(struct world_options){0});
+    struct world *world = story_begin_with(story, NODES, &(struct world_options){});
     struct site_figures figures;
 
     site_connect(world, &before, &before);
@@ -457,7 +460,7 @@ static uint32_t find_holder(struct world *world)
     for (uint32_t i = 0; i < peers->count; i++) {
         const struct flow *flow = peers->items[i]->flow;
 
-        if (flow != NULL && flow->slot == SLOT_HELD && flow_is_answering(flow))
+        if (flow != nullptr && flow->slot == SLOT_HELD && flow_is_answering(flow))
             return i;
     }
     return NO_PEER;
@@ -504,7 +507,8 @@ STORY(peer_with_a_slot_cannot_hold_events_back, .stores = IN_MEMORY, .seeds = SE
 /* Its peers do not hear each other, so the office must send each of them a copy. */
 STORY(narrow_office_serves_all_shops, .stores = IN_MEMORY, .seeds = SEEDS)
 {
-    enum { COUNT = 10, SIZE = 20000 };
+    constexpr int COUNT = 10;
+    constexpr int SIZE = 20000;
     unsigned nodes = story_is_short() ? NODES : 30;
     struct world *world = begin(story, nodes, &quarter_megabit);
     struct site_figures figures;
@@ -532,7 +536,7 @@ STORY(put_and_stop_on_a_full_line_reaches_all, .stores = IN_MEMORY, .seeds = SEE
 
         site->forwarding.pause_ms = is_forwarded ? 0 : UINT64_MAX;
         fill_half(world, &megabit, 4000);
-        assert_int_equal(node_forwarder(site) != NULL, is_forwarded);
+        assert_int_equal(node_forwarder(site) != nullptr, is_forwarded);
         world_run(world, 3 * STORY_SECOND_MS); /* The monitor confirms all so far. */
         assert_in_range(uplink_copies(site), 0, 4);
         seq = story_have(world, SITE, SITE);
@@ -636,7 +640,7 @@ STORY(answer_that_does_not_flow_is_cut, .stores = IN_MEMORY, .seeds = SEEDS)
     assert_true(world_publish(world, SITE, payload, sizeof(payload)));
     assert_true(world_run_until(world, world_agrees, 5 * STORY_MINUTE_MS));
     /* A peer may still be getting a second copy. */
-    for (unsigned i = 0; i < 60 && site->flows.first != NULL; i++)
+    for (unsigned i = 0; i < 60 && site->flows.first != nullptr; i++)
         world_run(world, STORY_SECOND_MS / 4);
     world_run(world, 5 * STORY_SECOND_MS); /* No slot is reserved any more. */
     assert_true(site->uplink.is_narrow);
@@ -725,7 +729,8 @@ STORY(slow_reader_fetches_each_event_once, .stores = IN_MEMORY, .seeds = SEEDS, 
 /* The source sends one author after another, and each takes longer than it is trusted at first. */
 STORY(slow_reader_fetches_several_authors_once, .stores = IN_MEMORY, .seeds = SEEDS)
 {
-    enum { AUTHORS = 3, SIZE = 600000 };
+    constexpr int AUTHORS = 3;
+    constexpr int SIZE = 600000;
     static const uint8_t payload[SIZE];
     struct world *world = begin(story, NODES, &access_profiles[ACCESS_2G]);
     uint64_t needed = site_needed(AUTHORS, SIZE);
@@ -821,7 +826,7 @@ STORY(source_that_goes_on_is_trusted_again, .stores = IN_MEMORY, .seeds = SEEDS)
     pulls = story_stats(world, SITE).pulls;
     world_run(world, 12 * STORY_SECOND_MS);
     assert_in_range(story_stats(world, SITE).pulls - pulls, 0, 1);
-    world_set_tap(world, NULL, NULL);
+    world_set_tap(world, nullptr, nullptr);
     story_end(story);
 }
 
@@ -832,15 +837,14 @@ struct tail_loss {
     size_t size;
 };
 
-static bool lose_tail(void *context, unsigned from, unsigned to,
+static bool lose_tail(void *context, unsigned from, unsigned,
                       const struct gossip_datagram *datagram)
 {
     struct tail_loss *loss = context;
     const struct gossip_node *reader = core_of(loss->world, 1);
     const struct run *first = reader->runs.first;
 
-    (void)to;
-    if (from != 0 || first == NULL || world_now(loss->world) >= loss->until_ms)
+    if (from != 0 || first == nullptr || world_now(loss->world) >= loss->until_ms)
         return false;
     if (loss->size == 0 && datagram->size > 300 && datagram->size < 1100 &&
         run_arrived(first) > first->size / 2)

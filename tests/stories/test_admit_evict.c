@@ -31,7 +31,7 @@ STORY(each_right_allows_only_its_own, .stores = IN_MEMORY, .seed = 1)
         bool evicts;
         bool removes_guests;
     } rows[] = {
-        {0},
+        {},
         {GOSSIP_RIGHT_ADMIT, .admits = true},
         {GOSSIP_RIGHT_EVICT, .evicts = true, .removes_guests = true},
         {GOSSIP_RIGHT_REMOVE, .removes_guests = true},
@@ -45,15 +45,17 @@ STORY(each_right_allows_only_its_own, .stores = IN_MEMORY, .seed = 1)
 
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
         set_rights(world, rows[i].rights, rows[i].has_issuer);
-        assert_int_equal(admit_check(gossip, NULL, 0), allowed_if(rows[i].admits));
-        assert_int_equal(admit_check(gossip, NULL, GUEST), allowed_if(rows[i].admits));
+        assert_int_equal(admit_check(gossip, nullptr, 0), allowed_if(rows[i].admits));
+        assert_int_equal(admit_check(gossip, nullptr, GUEST), allowed_if(rows[i].admits));
         for (unsigned right = 1; right <= RIGHTS_MASK; right *= 2)
-            assert_int_equal(admit_check(gossip, NULL, right), GOSSIP_ERR_PERMISSION);
-        assert_int_equal(evict_check(gossip, guest, NULL), allowed_if(rows[i].evicts));
-        assert_int_equal(remove_check(gossip, key_of(world, 1), NULL), allowed_if(rows[i].evicts));
-        assert_int_equal(remove_check(gossip, guest, NULL), allowed_if(rows[i].removes_guests));
-        assert_int_equal(remove_check(gossip, NULL, NULL), allowed_if(rows[i].removes_guests));
-        assert_int_equal(gossip_alarms_dismiss(gossip, NULL), rows[i].evicts);
+            assert_int_equal(admit_check(gossip, nullptr, right), GOSSIP_ERR_PERMISSION);
+        assert_int_equal(evict_check(gossip, guest, nullptr), allowed_if(rows[i].evicts));
+        assert_int_equal(remove_check(gossip, key_of(world, 1), nullptr),
+                         allowed_if(rows[i].evicts));
+        assert_int_equal(remove_check(gossip, guest, nullptr), allowed_if(rows[i].removes_guests));
+        assert_int_equal(remove_check(gossip, nullptr, nullptr),
+                         allowed_if(rows[i].removes_guests));
+        assert_int_equal(gossip_alarms_dismiss(gossip, nullptr), rows[i].evicts);
     }
     story_end(story);
 }
@@ -78,23 +80,23 @@ STORY(refused_calls_sign_nothing, .stores = IN_MEMORY, .seed = 1)
     struct gossip_cluster *foreign = make_foreign(gossip);
 
     gossip->node->lasting.start.refused = (struct strangers){{{.key = {1}, .name = "s"}}, 1};
-    require_all_refused(world, NULL, GOSSIP_ERR_PERMISSION);
+    require_all_refused(world, nullptr, GOSSIP_ERR_PERMISSION);
     set_rights(world, GOSSIP_RIGHT_ADMIT | GOSSIP_RIGHT_EVICT, false);
     require_all_refused(world, foreign, GOSSIP_ERR_FOREIGN);
     gossip->node->standing.end = &some_end;
-    require_all_refused(world, NULL, GOSSIP_ERR_EVICTED);
-    gossip->node->standing.end = NULL;
+    require_all_refused(world, nullptr, GOSSIP_ERR_EVICTED);
+    gossip->node->standing.end = nullptr;
     gossip->node->has_left = true;
-    require_all_refused(world, NULL, GOSSIP_ERR_LEFT);
+    require_all_refused(world, nullptr, GOSSIP_ERR_LEFT);
     require_all_refused(world, world_cluster(world), GOSSIP_ERR_LEFT);
     gossip->node->has_left = false;
     gossip->read_only = true;
-    require_all_refused(world, NULL, GOSSIP_ERR_FULL);
-    assert_int_equal(gossip_alarms_dismiss(gossip, NULL), GOSSIP_ERR_FULL);
+    require_all_refused(world, nullptr, GOSSIP_ERR_FULL);
+    assert_int_equal(gossip_alarms_dismiss(gossip, nullptr), GOSSIP_ERR_FULL);
     gossip->node->space.has_reserve = true;
-    assert_int_equal(evict_check(gossip, key_of(world, 1), NULL), GOSSIP_OK);
+    assert_int_equal(evict_check(gossip, key_of(world, 1), nullptr), GOSSIP_OK);
     gossip->failed = GOSSIP_ERR_IO;
-    require_all_refused(world, NULL, GOSSIP_ERR_IO);
+    require_all_refused(world, nullptr, GOSSIP_ERR_IO);
     gossip_cluster_destroy(foreign);
     story_end(story);
 }
@@ -109,30 +111,30 @@ STORY(observer_only_removes, .stores = ON_SQLITE, .seed = 1)
     assert_int_equal(gossip_evict(gossip, key_of(world, 1), world_cluster(world)),
                      GOSSIP_ERR_OBSERVER);
     assert_int_equal(gossip_remove(gossip, key_of(world, 1), 1, world_cluster(world)), GOSSIP_OK);
-    assert_int_equal(gossip_reader_open(gossip, NULL, &reader), GOSSIP_ERR_OBSERVER);
+    assert_int_equal(gossip_reader_open(gossip, nullptr, &reader), GOSSIP_ERR_OBSERVER);
     story_end(story);
 }
 
 STORY(removal_takes_all_or_none, .stores = IN_MEMORY, .seed = 1)
 {
-    enum { GUESTS = GOSSIP_EVICTION_EPOCHS_MAX + 2 };
+    constexpr int GUESTS = GOSSIP_EVICTION_EPOCHS_MAX + 2;
     struct world *world = begin(story, 2);
     struct gossip *gossip = pause_all(world);
-    uint8_t keys[GUESTS + 1][GOSSIP_KEY_SIZE] = {{0}};
+    uint8_t keys[GUESTS + 1][GOSSIP_KEY_SIZE] = {{}};
     size_t records;
 
     for (unsigned i = 1; i <= GUESTS; i++)
         memcpy(keys[i], add_member(world, (uint8_t)i, GUEST)->certificate.key, GOSSIP_KEY_SIZE);
     records = gossip_signed_count(gossip);
     set_rights(world, GOSSIP_RIGHT_REMOVE, false);
-    assert_int_equal(gossip_remove(gossip, keys[1], 0, NULL), GOSSIP_ERR_INVALID);
-    assert_int_equal(gossip_remove(gossip, keys[0], 2, NULL), GOSSIP_ERR_NOT_FOUND);
+    assert_int_equal(gossip_remove(gossip, keys[1], 0, nullptr), GOSSIP_ERR_INVALID);
+    assert_int_equal(gossip_remove(gossip, keys[0], 2, nullptr), GOSSIP_ERR_NOT_FOUND);
     assert_int_equal(gossip_evict(gossip, keys[0], world_cluster(world)), GOSSIP_ERR_NOT_FOUND);
     memcpy(keys[0], key_of(world, 1), GOSSIP_KEY_SIZE);
-    assert_int_equal(gossip_remove(gossip, keys[0], 2, NULL), GOSSIP_ERR_PERMISSION);
+    assert_int_equal(gossip_remove(gossip, keys[0], 2, nullptr), GOSSIP_ERR_PERMISSION);
     memcpy(keys[0], keys[1], GOSSIP_KEY_SIZE);
     memcpy(keys[1], key_of(world, 1), GOSSIP_KEY_SIZE);
-    assert_int_equal(gossip_remove(gossip, keys[0], 2, NULL), GOSSIP_ERR_PERMISSION);
+    assert_int_equal(gossip_remove(gossip, keys[0], 2, nullptr), GOSSIP_ERR_PERMISSION);
     assert_int_equal(gossip_signed_count(gossip), records);
 
     assert_int_equal(gossip_remove(gossip, keys[2], GUESTS - 1, world_cluster(world)), GOSSIP_OK);
@@ -142,7 +144,7 @@ STORY(removal_takes_all_or_none, .stores = IN_MEMORY, .seed = 1)
     for (size_t i = 0; i <= GUESTS; i++)
         assert_int_equal(gossip_standing(gossip, keys[i]),
                          i >= 2 ? GOSSIP_STANDING_EVICTED : GOSSIP_STANDING_MEMBER);
-    assert_int_equal(gossip_remove(gossip, keys[3], 2, NULL), GOSSIP_ERR_EXISTS);
+    assert_int_equal(gossip_remove(gossip, keys[3], 2, nullptr), GOSSIP_ERR_EXISTS);
     assert_int_equal(gossip_signed_count(gossip), records + 2);
     story_end(story);
 }
@@ -170,7 +172,7 @@ STORY(only_the_named_stranger_is_admitted, .stores = IN_MEMORY, .seed = 1)
     gossip->node->lasting.start.refused = (struct strangers){
         {{.key = {1, [31] = 1}, .name = "a"}, {.key = {1, [31] = 2}, .name = "b", .expiry = GUEST}},
         2};
-    assert_int_equal(gossip_stranger_get(gossip, 1, NULL), GOSSIP_OK);
+    assert_int_equal(gossip_stranger_get(gossip, 1, nullptr), GOSSIP_OK);
     assert_int_equal(gossip_admit(gossip, key, world_cluster(world)), GOSSIP_ERR_NOT_FOUND);
     key[31] = 2;
     assert_int_equal(gossip_admit(gossip, key, world_cluster(world)), GOSSIP_OK);
@@ -184,7 +186,7 @@ STORY(only_the_named_stranger_is_admitted, .stores = IN_MEMORY, .seed = 1)
 
 static void dismiss_alarms(struct story *story, bool has_key)
 {
-    enum { ALARMS = GOSSIP_EVICTION_EPOCHS_MAX + 2 };
+    constexpr int ALARMS = GOSSIP_EVICTION_EPOCHS_MAX + 2;
     struct world *world = begin(story, 1);
     struct gossip *gossip = pause_all(world);
     struct gossip_cluster *foreign = make_foreign(gossip);
@@ -195,7 +197,7 @@ static void dismiss_alarms(struct story *story, bool has_key)
     size_t records;
 
     admit_grant(gossip, world_cluster(world), thief->key, "thief", GOSSIP_RIGHT_EVICT,
-                &(struct write_limit){0}, &grant);
+                &(struct write_limit){}, &grant);
     assert_int_equal(admit_take(gossip, world_cluster(world), &grant), GOSSIP_OK);
 
     assert_int_equal(gossip_evict(gossip, thief->key, world_cluster(world)), GOSSIP_OK);
@@ -209,7 +211,8 @@ static void dismiss_alarms(struct story *story, bool has_key)
     records = gossip_signed_count(gossip);
     assert_int_equal(gossip_alarms_dismiss(gossip, foreign), GOSSIP_ERR_FOREIGN);
     assert_int_equal(gossip->node->revocations.alarms, ALARMS);
-    assert_int_equal(gossip_alarms_dismiss(gossip, has_key ? world_cluster(world) : NULL), has_key);
+    assert_int_equal(gossip_alarms_dismiss(gossip, has_key ? world_cluster(world) : nullptr),
+                     has_key);
     assert_int_equal(gossip->node->revocations.alarms, 0);
     assert_int_equal(gossip_signed_count(gossip), records + (has_key ? 2 : 0));
     gossip_cluster_destroy(foreign);
@@ -267,7 +270,7 @@ STORY(eviction_spares_all_whom_the_member_has_admitted, .stores = IN_MEMORY, .se
     assert_int_equal(gossip_evict(gossip, issuer->key, world_cluster(world)), GOSSIP_OK);
     for (size_t i = 0; i < COUNT_OF(admitted); i++)
         assert_false(is_out(gossip, admitted[i].key));
-    assert_int_equal(gossip_evict(gossip, issuer->key, NULL), GOSSIP_ERR_EXISTS);
+    assert_int_equal(gossip_evict(gossip, issuer->key, nullptr), GOSSIP_ERR_EXISTS);
     gossip_identity_destroy(issuer);
     story_end(story);
 }

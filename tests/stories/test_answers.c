@@ -17,7 +17,9 @@
 #include "gossip/base/bytes.h"
 #include "gossip/library/service.h"
 
-enum { NODES = 3, VICTIMS = 1000, LARGE = 60000 };
+constexpr int NODES = 3;
+constexpr int VICTIMS = 1000;
+constexpr int LARGE = 60000;
 
 struct stage {
     struct world *world;
@@ -64,19 +66,17 @@ static void begin_with(unsigned nodes, unsigned nodes_max, uint64_t seed)
     world_run(stage.world, 100);
 }
 
-static int begin(void **state)
+static int begin(void **)
 {
-    (void)state;
     begin_with(NODES, NODES, 7);
     return 0;
 }
 
-static int end(void **state)
+static int end(void **)
 {
-    (void)state;
-    if (reads.ops != NULL)
+    if (reads.ops != nullptr)
         world_store(stage.world, 0)->ops = reads.ops;
-    reads.ops = NULL;
+    reads.ops = nullptr;
     evil_destroy_all(stage.world);
     world_destroy(stage.world);
     memset(&victims, 0, sizeof(victims));
@@ -108,7 +108,7 @@ static void count_reads(void)
 {
     struct gossip_store *store = world_store(stage.world, 0);
 
-    if (reads.ops == NULL) {
+    if (reads.ops == nullptr) {
         reads.ops = store->ops;
         reads.counting = *store->ops;
         reads.counting.read = read_counted;
@@ -133,7 +133,7 @@ static void send_pull(const struct wire_pull *pull)
 }
 
 /* One pull reads about what one window may bring, however often and in whatever way it asks. */
-static void test_one_budget_for_a_whole_pull(void **state)
+static void test_one_budget_for_a_whole_pull(void **)
 {
     static const struct wire_gap gap = {.offset = 0, .size = 1};
     const uint64_t most = 4 * GOSSIP_WINDOW_BYTES;
@@ -149,7 +149,6 @@ static void test_one_budget_for_a_whole_pull(void **state)
         {UINT32_MAX, 2, 0, 0}, {0, 1, 9, 0},           {UINT32_MAX, 0, 16, 1},
     };
 
-    (void)state;
     memset(text, 'x', LARGE);
     for (unsigned i = 0; i < 60; i++)
         story_tells(stage.world, 0, text);
@@ -179,16 +178,16 @@ static void test_one_budget_for_a_whole_pull(void **state)
 
 /* However often a member asks, what is read for it is bounded: so much at once, and then a second.
  */
-static void test_questions_without_end(void **state)
+static void test_questions_without_end(void **)
 {
-    enum { A_SECOND = 1000, SECONDS = 4 };
+    constexpr int A_SECOND = 1000;
+    constexpr int SECONDS = 4;
     static const struct wire_gap gap = {.offset = 0, .size = 1};
     static char text[LARGE + 1];
     uint8_t honest[GOSSIP_ID_SIZE];
     struct wire_pull pull = {.events = UINT32_MAX, .want_count = GOSSIP_WANTS_MAX};
     uint64_t before = 0;
 
-    (void)state;
     memset(text, 'x', LARGE);
     for (unsigned i = 0; i < 60; i++)
         story_tells(stage.world, 0, text);
@@ -215,22 +214,21 @@ static void test_questions_without_end(void **state)
 }
 
 /* How a long chain began is shown without reading all that came after. */
-static void test_branch_of_an_old_event(void **state)
+static void test_branch_of_an_old_event(void **)
 {
-    enum { EVENTS = 2048 };
+    constexpr int EVENTS = 2048;
     struct evil_author author;
     uint8_t seq[8];
     struct wire_hashes_ask ask = {.seqs = {seq, sizeof(seq)}, .branch = true};
     uint8_t message[GOSSIP_PLAIN_MAX];
 
-    (void)state;
     evil_author_start(&author, stage.evil, 1);
     while (author.count < EVENTS) {
         uint64_t first = author.count + 1;
 
         for (unsigned i = 0; i < GOSSIP_SEAL_EVERY; i++)
-            evil_publish(&author, NULL, 0, "an event");
-        evil_push(stage.evil, 0, &author, first, author.count, NULL);
+            evil_publish(&author, nullptr, 0, "an event");
+        evil_push(stage.evil, 0, &author, first, author.count, nullptr);
     }
     world_run(stage.world, 2000);
     assert_int_equal(have(0, author.id), EVENTS);
@@ -250,11 +248,8 @@ static bool is_victim(const struct gossip_address *address)
     return address->ip[12] == 10 && address->ip[13] == 9;
 }
 
-static bool count_victims(void *context, unsigned from, unsigned to,
-                          const struct gossip_datagram *datagram)
+static bool count_victims(void *, unsigned, unsigned to, const struct gossip_datagram *datagram)
 {
-    (void)context;
-    (void)from;
     if (to == UINT_MAX && is_victim(&datagram->address)) {
         victims.bytes += datagram->size;
         victims.datagrams++;
@@ -277,13 +272,12 @@ static struct gossip_address victim(unsigned number)
 }
 
 /* Boxes of a member that seem to come from elsewhere. */
-static void test_boxes_from_false_addresses(void **state)
+static void test_boxes_from_false_addresses(void **)
 {
     uint8_t data[GOSSIP_DATAGRAM_MAX];
     uint8_t byte = 0;
 
-    (void)state;
-    world_set_tap(stage.world, count_victims, NULL);
+    world_set_tap(stage.world, count_victims, nullptr);
     for (unsigned i = 0; i < 100; i++) {
         struct gossip_address from = victim(i);
         size_t size = evil_box(stage.evil, 0, MESSAGE_PULL, &byte, 0, data);
@@ -305,19 +299,18 @@ static void record_hello(unsigned node, uint8_t data[GOSSIP_HELLO_SIZE])
         .boot_id = 1,
         .nonce = nonce};
 
-    greeting_write(gossip_crypto_sodium(), identity, DATAGRAM_HELLO, &hello, NULL, data);
+    greeting_write(gossip_crypto_sodium(), identity, DATAGRAM_HELLO, &hello, nullptr, data);
 }
 
 /* A recorded hello of a node that is down draws no more than it sends. */
-static void test_recorded_hello(void **state)
+static void test_recorded_hello(void **)
 {
     uint8_t data[GOSSIP_HELLO_SIZE];
 
-    (void)state;
     record_hello(2, data);
     world_kill(stage.world, 2, VIRTUAL_DAMAGE_NONE);
     world_run(stage.world, 60000);
-    world_set_tap(stage.world, count_victims, NULL);
+    world_set_tap(stage.world, count_victims, nullptr);
     for (unsigned i = 0; i < 100; i++) {
         struct gossip_address from = victim(i);
 
@@ -330,8 +323,9 @@ static void test_recorded_hello(void **state)
 /* A member tells of addresses at which nobody is. */
 static void tell_of_victims(unsigned first)
 {
-    enum { ENTRY = GOSSIP_ID_SIZE + ADDRESS_SIZE, SHOWN = 30 };
-    uint8_t entries[SHOWN * ENTRY] = {0};
+    constexpr int ENTRY = GOSSIP_ID_SIZE + ADDRESS_SIZE;
+    constexpr int SHOWN = 30;
+    uint8_t entries[SHOWN * ENTRY] = {};
     const struct wire_addresses addresses = {.entries = {entries, sizeof(entries)}};
     uint8_t message[GOSSIP_PLAIN_MAX];
 
@@ -345,10 +339,9 @@ static void tell_of_victims(unsigned first)
               wire_encode_addresses(&addresses, message, sizeof(message) - 1));
 }
 
-static void test_addresses_told_of(void **state)
+static void test_addresses_told_of(void **)
 {
-    (void)state;
-    world_set_tap(stage.world, count_victims, NULL);
+    world_set_tap(stage.world, count_victims, nullptr);
     for (unsigned i = 0; i < 33; i++)
         tell_of_victims(i * 30);
     world_run(stage.world, 1200000);
@@ -380,16 +373,15 @@ static void flood(const uint8_t *data, uint64_t ms)
 }
 
 /* Neither a new node nor the one whose hello it was is kept out. */
-static void test_joining_through_a_flood(void **state)
+static void test_joining_through_a_flood(void **)
 {
-    (void)state;
     for (unsigned seed = 7; seed < 11; seed++) {
         uint8_t data[GOSSIP_HELLO_SIZE];
         unsigned added;
 
         begin_with(NODES, NODES + 1, seed);
         record_hello(2, data);
-        world_set_tap(stage.world, count_victims, NULL);
+        world_set_tap(stage.world, count_victims, nullptr);
         flood(data, 1500);
         added = world_add(stage.world);
         assert_true(added != UINT_MAX);
@@ -399,7 +391,7 @@ static void test_joining_through_a_flood(void **state)
         world_start(stage.world, 2);
         flood(data, 1000);
         assert_true(has_met(2));
-        end(NULL);
+        end(nullptr);
     }
 }
 
@@ -440,7 +432,7 @@ static void lie(struct liar *liar, const uint8_t *honest)
     }
     if (peer_has_open_exchange(peer) &&
         now - liar->seen + 250 >= (patience < 1000 ? 1000 : patience))
-        evil_claim(stage.evil, 2, liar->is_slow ? honest : NULL, 2, NULL);
+        evil_claim(stage.evil, 2, liar->is_slow ? honest : nullptr, 2, nullptr);
     if (liar->is_slow)
         take_pulls(liar);
     if (liar->request != 0 && now - liar->last > 10000) {
@@ -456,13 +448,12 @@ static void lie(struct liar *liar, const uint8_t *honest)
     }
 }
 
-static void test_promise_that_is_not_kept(void **state)
+static void test_promise_that_is_not_kept(void **)
 {
     uint8_t honest[GOSSIP_ID_SIZE];
-    struct liar liar = {0};
+    struct liar liar = {};
     uint64_t published = 0;
 
-    (void)state;
     evil_honest_id(stage.world, 0, honest);
     story_tells(stage.world, 0, "first");
     world_run(stage.world, 5000);
@@ -489,18 +480,17 @@ static void test_promise_that_is_not_kept(void **state)
 
 /* After a start a node asks its peers what they know of it. None of its events counts, and a member
  * answers with the hash of event 0. */
-static void test_hash_of_event_0(void **state)
+static void test_hash_of_event_0(void **)
 {
     struct gossip_node *node = inside(0);
     struct author *self = node->authors.items[node->self];
     const uint64_t cut = self->stored.cut;
-    uint8_t entry[WIRE_HASHES_ENTRY_SIZE] = {0};
+    uint8_t entry[WIRE_HASHES_ENTRY_SIZE] = {};
     const struct wire_hashes hashes = {.author = self->stored.id,
                                        .entries = {entry, sizeof(entry)}};
     enum gossip_verdict verdict;
     int error = GOSSIP_OK;
 
-    (void)state;
     story_tells(stage.world, 0, "forked");
     world_run(stage.world, 5000);
     self->stored.cut = 1;
@@ -531,5 +521,5 @@ int main(void)
         cmocka_unit_test(test_joining_through_a_flood),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

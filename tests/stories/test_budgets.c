@@ -13,10 +13,8 @@
 
 #include "gossip/library/service.h"
 
-enum {
-    NODES = 3,
-    AT_ONCE = 10, /* Periods' worth that a budget holds. */
-};
+constexpr int NODES = 3;
+constexpr int AT_ONCE = 10; /* Periods' worth that a budget holds. */
 
 struct stage {
     struct world *world;
@@ -94,24 +92,25 @@ static void push_next(const struct stage *stage, unsigned node, const struct evi
     uint64_t first = number == NO_AUTHOR ? 1 : author_have(authors->items[number]) + 1;
 
     for (uint64_t seq = first; seq < first + count && seq + 63 <= author->count; seq += 64)
-        evil_push(stage->evil, node, author, seq, seq + 63, NULL);
+        evil_push(stage->evil, node, author, seq, seq + 63, nullptr);
 }
 
 /* A member writes as fast as it can. */
-static void test_runaway_writer(void **state)
+static void test_runaway_writer(void **)
 {
-    enum { A_MINUTE = 600, WRITTEN = 9600, MINUTES = 3 };
+    constexpr int A_MINUTE = 600;
+    constexpr int WRITTEN = 9600;
+    constexpr int MINUTES = 3;
     const struct world_options budgets = {.budgets = {[GOSSIP_BUDGET_EVENTS] = A_MINUTE}};
     struct stage stage;
     struct evil_author author;
     uint64_t authors;
     uint64_t began;
 
-    (void)state;
     begin(&stage, &budgets);
     evil_author_start(&author, stage.evil, 1);
     for (unsigned i = 0; i < WRITTEN; i++)
-        evil_publish(&author, NULL, 0, "again");
+        evil_publish(&author, nullptr, 0, "again");
     began = world_now(stage.world);
     while (world_now(stage.world) < began + MINUTES * STORY_MINUTE_MS) {
         for (unsigned i = 0; i < NODES; i++)
@@ -139,21 +138,21 @@ static void test_runaway_writer(void **state)
 }
 
 /* A member opens epochs without end, others at each node. */
-static void test_thousands_of_epochs(void **state)
+static void test_thousands_of_epochs(void **)
 {
-    enum { A_DAY = 10, OPENED = 2000 };
+    constexpr int A_DAY = 10;
+    constexpr int OPENED = 2000;
     const struct world_options budgets = {.budgets = {[GOSSIP_BUDGET_EPOCHS] = A_DAY}};
     struct stage stage;
     uint64_t authors;
 
-    (void)state;
     begin(&stage, &budgets);
     for (unsigned i = 0; i < OPENED; i++) {
         struct evil_author author;
 
         evil_author_start(&author, stage.evil, 1000 + i);
-        evil_publish(&author, NULL, 0, "e");
-        evil_push(stage.evil, i % NODES, &author, 1, 1, NULL);
+        evil_publish(&author, nullptr, 0, "e");
+        evil_push(stage.evil, i % NODES, &author, 1, 1, nullptr);
         evil_author_clear(&author);
     }
     /* What nodes say has all in its context that they have taken in. */
@@ -170,24 +169,25 @@ static void test_thousands_of_epochs(void **state)
 
 /* One node has taken epochs for which another has no room. What the first writes has seen all of
  * them, and is with the other soon all the same: they are asked for together. */
-static void test_causes_without_room(void **state)
+static void test_causes_without_room(void **)
 {
-    enum { A_DAY = 4, OPENED = AT_ONCE * A_DAY, SOON_MS = 1000 };
+    constexpr int A_DAY = 4;
+    constexpr int OPENED = AT_ONCE * A_DAY;
+    constexpr int SOON_MS = 1000;
     const struct world_options budgets = {.budgets = {[GOSSIP_BUDGET_EPOCHS] = A_DAY}};
     struct stage stage;
     uint64_t authors;
     uint64_t began;
     uint64_t seq;
 
-    (void)state;
     begin(&stage, &budgets);
     world_isolate(stage.world, 1);
     for (unsigned i = 0; i < 2 * OPENED; i++) {
         struct evil_author author;
 
         evil_author_start(&author, stage.evil, 1000 + i);
-        evil_publish(&author, NULL, 0, "e");
-        evil_push(stage.evil, i % 2, &author, 1, 1, NULL);
+        evil_publish(&author, nullptr, 0, "e");
+        evil_push(stage.evil, i % 2, &author, 1, 1, nullptr);
         evil_author_clear(&author);
     }
     world_run(stage.world, 5000);
@@ -209,7 +209,7 @@ static void test_causes_without_room(void **state)
  * where so many events of a member wait there for what there will never be. */
 static uint64_t catch_up(unsigned waiting)
 {
-    enum { SAID = 300 };
+    constexpr int SAID = 300;
     const struct world_options budgets = {.budgets = {[GOSSIP_BUDGET_EPOCHS] = 1000000}};
     const uint8_t nobody[GOSSIP_ID_SIZE] = {0xee};
     const struct evil_entry entry = {.id = nobody, .seq = 1};
@@ -228,7 +228,7 @@ static uint64_t catch_up(unsigned waiting)
 
         evil_author_start(&author, stage.evil, 5000 + i);
         evil_publish(&author, &entry, 1, "never");
-        evil_push(stage.evil, 2, &author, 1, 1, NULL);
+        evil_push(stage.evil, 2, &author, 1, 1, nullptr);
         evil_author_clear(&author);
     }
     assert_in_range(story_stats(stage.world, 2).held_events, waiting < 4000 ? waiting : 4000,
@@ -244,28 +244,27 @@ static uint64_t catch_up(unsigned waiting)
 }
 
 /* What one member has others hold back takes no room from the rest. */
-static void test_waiting_epochs(void **state)
+static void test_waiting_epochs(void **)
 {
     uint64_t alone_ms = catch_up(0);
 
-    (void)state;
     assert_in_range(catch_up(4200), 1, alone_ms + alone_ms / 2);
 }
 
 /* A member sends what it has not signed. */
-static void test_forged_seals(void **state)
+static void test_forged_seals(void **)
 {
-    enum { A_MINUTE = 10, SENT = 1000 };
+    constexpr int A_MINUTE = 10;
+    constexpr int SENT = 1000;
     const struct world_options budgets = {.budgets = {[GOSSIP_BUDGET_SEALS] = A_MINUTE}};
     const uint8_t wrong[GOSSIP_SIGNATURE_SIZE] = {1};
     struct stage stage;
     struct evil_author author;
     uint64_t forged;
 
-    (void)state;
     begin(&stage, &budgets);
     evil_author_start(&author, stage.evil, 1);
-    evil_publish(&author, NULL, 0, "e");
+    evil_publish(&author, nullptr, 0, "e");
     forged = story_stats(stage.world, 0).datagrams[GOSSIP_DATAGRAM_FORGED];
     for (unsigned i = 0; i < SENT; i++)
         evil_push(stage.evil, 0, &author, 1, 1, &(struct evil_lies){.seal = wrong});
@@ -279,12 +278,11 @@ static void test_forged_seals(void **state)
 
 /* A member asks whether all is the same as fast as it can: each time it has a signature looked at,
  * and another one made. */
-static void test_digests(void **state)
+static void test_digests(void **)
 {
-    const struct world_options defaults = {0};
+    const struct world_options defaults = {};
     struct stage stage;
 
-    (void)state;
     begin(&stage, &defaults);
     world_run(stage.world, 10 * STORY_SECOND_MS);
     for (unsigned second = 0; second < 3; second++) {
@@ -296,7 +294,7 @@ static void test_digests(void **state)
             uint8_t exchange[GOSSIP_NONCE_SIZE] = {1, (uint8_t)second, (uint8_t)i,
                                                    (uint8_t)(i >> 8)};
 
-            evil_digest(stage.evil, 0, exchange, 1, NULL, 0, NULL);
+            evil_digest(stage.evil, 0, exchange, 1, nullptr, 0, nullptr);
         }
         limited = story_stats(stage.world, 0).datagrams[GOSSIP_DATAGRAM_LIMITED] - limited;
         assert_in_range(limited, sent - looked_at - 1, sent - looked_at + 1);
@@ -308,9 +306,10 @@ static void test_digests(void **state)
 }
 
 /* A member that may admit others admits without end. */
-static void test_certificates(void **state)
+static void test_certificates(void **)
 {
-    enum { A_DAY = 10, ADMITTED = 400 };
+    constexpr int A_DAY = 10;
+    constexpr int ADMITTED = 400;
     const struct world_options budgets = {.budgets = {[GOSSIP_BUDGET_CERTIFICATES] = A_DAY}};
     const struct gossip_crypto *crypto = gossip_crypto_sodium();
     const struct gossip_cluster *cluster;
@@ -319,11 +318,10 @@ static void test_certificates(void **state)
     uint8_t deputy_secret[GOSSIP_SECRET_SIZE];
     struct stage stage;
 
-    (void)state;
     begin(&stage, &budgets);
     cluster = world_cluster(stage.world);
     crypto->key_pair((const uint8_t[GOSSIP_SEED_SIZE]){1}, deputy, deputy_secret);
-    certificate_make(crypto, &(struct signer){cluster->key, NULL, cluster->secret}, deputy,
+    certificate_make(crypto, &(struct signer){cluster->key, nullptr, cluster->secret}, deputy,
                      "deputy", GOSSIP_RIGHT_ADMIT, &certificate);
     for (unsigned i = 0; i <= ADMITTED; i++) {
         struct wire_part part = {.record = {.present = true,
@@ -353,7 +351,8 @@ static void test_certificates(void **state)
 /* An honest node writes far above the budget of the others: it only takes longer. */
 STORY(burst, .seeds = 2)
 {
-    enum { A_MINUTE = 60, WRITTEN = 1000 };
+    constexpr int A_MINUTE = 60;
+    constexpr int WRITTEN = 1000;
     const struct world_options budgets = {.budgets = {[GOSSIP_BUDGET_EVENTS] = A_MINUTE}};
     struct world *world = story_begin_with(story, NODES, &budgets);
     uint64_t seq;
@@ -375,7 +374,8 @@ STORY(burst, .seeds = 2)
 /* What was written slowly is history: a newcomer has it at once, however much it is. */
 STORY(newcomer, .seeds = 2)
 {
-    enum { A_MINUTE = 6, MINUTES = 200 };
+    constexpr int A_MINUTE = 6;
+    constexpr int MINUTES = 200;
     const struct world_options budgets = {.budgets = {[GOSSIP_BUDGET_EVENTS] = A_MINUTE}};
     struct world *world = story_begin_with(story, NODES, &budgets);
     struct gossip_budget_use use;
@@ -399,9 +399,9 @@ STORY(newcomer, .seeds = 2)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        DEAR(test_runaway_writer, NULL, NULL),      cmocka_unit_test(test_thousands_of_epochs),
-        cmocka_unit_test(test_causes_without_room), DEAR(test_waiting_epochs, NULL, NULL),
-        cmocka_unit_test(test_forged_seals),        DEAR(test_digests, NULL, NULL),
+        DEAR(test_runaway_writer, nullptr, nullptr), cmocka_unit_test(test_thousands_of_epochs),
+        cmocka_unit_test(test_causes_without_room),  DEAR(test_waiting_epochs, nullptr, nullptr),
+        cmocka_unit_test(test_forged_seals),         DEAR(test_digests, nullptr, nullptr),
         cmocka_unit_test(test_certificates),
     };
 

@@ -101,10 +101,11 @@ static bool all_have_pruned(struct world *world)
 {
     for (unsigned i = 0; i < world_nodes(world); i++) {
         const struct gossip_node *node =
-            world_state(world, i) == WORLD_UP ? world_gossip(world, i)->node : NULL;
+            world_state(world, i) == WORLD_UP ? world_gossip(world, i)->node : nullptr;
 
-        if (node != NULL && node->authors.items[story_author(world, i, WRITER)]->stored.floor + 1 <
-                                story_have(world, WRITER, WRITER))
+        if (node != nullptr &&
+            node->authors.items[story_author(world, i, WRITER)]->stored.floor + 1 <
+                story_have(world, WRITER, WRITER))
             return false;
     }
     return true;
@@ -279,7 +280,7 @@ static void bound_lapses(void)
 STORY(little_loss_hides_no_member_at_the_end_of_a_line, .stores = IN_MEMORY, .seeds = 5,
       .is_dear = true, .then = bound_lapses)
 {
-    enum { NODES = 8 };
+    constexpr int NODES = 8;
     struct world *world = story_begin(story, NODES);
     uint64_t count = 0;
 

@@ -16,7 +16,8 @@
 #include "gossip/reader.h"
 
 enum { OLD, NEW };
-enum { ALONE_MS = 10000, RESULTS_MAX = 4 };
+constexpr int ALONE_MS = 10000;
+constexpr int RESULTS_MAX = 4;
 
 /* What the node NEW has answered. */
 static struct {
@@ -24,9 +25,8 @@ static struct {
     size_t count;
 } results;
 
-static void note_result(void *context, unsigned node, const struct gossip_result *result)
+static void note_result(void *, unsigned node, const struct gossip_result *result)
 {
-    (void)context;
     if (node == NEW && results.count < RESULTS_MAX)
         results.errors[results.count++] = result->error;
 }
@@ -43,7 +43,7 @@ static bool has_no_write_left(struct world *world)
 static void set_default(struct world *world, unsigned node, const char *key, bool complete,
                         uint64_t timeout_ms)
 {
-    struct gossip_publication put = story_put_of("off", NULL);
+    struct gossip_publication put = story_put_of("off", nullptr);
 
     put.key = key;
     put.condition = GOSSIP_IF_ABSENT;
@@ -60,7 +60,7 @@ static void fill(struct world *world, unsigned count)
 
     memset(value, 'v', sizeof(value) - 1);
     for (unsigned i = 0; i < count; i++) {
-        struct gossip_publication put = story_put_of(value, NULL);
+        struct gossip_publication put = story_put_of(value, nullptr);
 
         snprintf(key, sizeof(key), "k%u", i);
         put.key = key;
@@ -78,7 +78,7 @@ static struct world *begin(struct story *story, unsigned values)
     fill(world, values);
     assert_int_equal(world_add(world), NEW);
     results.count = 0;
-    world_set_listener(world, note_result, NULL);
+    world_set_listener(world, note_result, nullptr);
     return world;
 }
 
@@ -93,7 +93,7 @@ static struct world *begin_restarted(struct story *story)
     world_isolate(world, NEW);
     world_start(world, NEW);
     results.count = 0;
-    world_set_listener(world, note_result, NULL);
+    world_set_listener(world, note_result, nullptr);
     return world;
 }
 
@@ -159,7 +159,7 @@ STORY(timeout_runs_once_the_earlier_write_is_done, .seeds = 2)
 {
     struct world *world = story_begin_with(story, 1, &(struct world_options){.unchecked = true});
     struct gossip *gossip = world_gossip(world, world_add(world));
-    struct gossip_publication put = story_put_of("off", NULL);
+    struct gossip_publication put = story_put_of("off", nullptr);
     struct gossip_result result;
     uint64_t ticket;
 
@@ -207,15 +207,14 @@ STORY(timeout_runs_only_while_values_come, .seeds = 2)
     story_end(story);
 }
 
-static void count_notice(void *count, uint64_t time_ms, const char *line)
+static void count_notice(void *count, uint64_t, const char *line)
 {
-    (void)time_ms;
     *(unsigned *)count += strcmp(line, "n2 notices: incomplete " STORY_KEY) == 0;
 }
 
 STORY(full_node_deletes_at_once_and_names_the_key, .stores = ON_SQLITE, .seeds = 2)
 {
-    const struct gossip_publication delete = story_put_of(NULL, NULL);
+    const struct gossip_publication delete = story_put_of(nullptr, nullptr);
     struct world *world = story_begin(story, 1);
     unsigned count = 0;
 
@@ -229,7 +228,7 @@ STORY(full_node_deletes_at_once_and_names_the_key, .stores = ON_SQLITE, .seeds =
     world_set_narrator(world, count_notice, &count);
     assert_int_equal(world_tell_with(world, NEW, &delete), GOSSIP_OK);
     assert_int_equal(count, 1);
-    world_set_narrator(world, NULL, NULL);
+    world_set_narrator(world, nullptr, nullptr);
     story_end(story);
 }
 
@@ -239,10 +238,10 @@ enum reading { READING_VALUES, READING_HISTORY, READING_READER, READING_LOG, REA
 static unsigned read_once(struct gossip *gossip, enum reading reading)
 {
     const struct gossip_query query = {.size = sizeof(query), .key = STORY_KEY, .partial = true};
-    struct gossip_values *values = NULL;
-    struct gossip_history *history = NULL;
-    struct gossip_reader *reader = NULL;
-    struct gossip_log *log = NULL;
+    struct gossip_values *values = nullptr;
+    struct gossip_history *history = nullptr;
+    struct gossip_reader *reader = nullptr;
+    struct gossip_log *log = nullptr;
     struct gossip_notice notice;
     unsigned count = 0;
 
@@ -251,7 +250,7 @@ static unsigned read_once(struct gossip *gossip, enum reading reading)
     else if (reading == READING_HISTORY)
         assert_int_equal(gossip_history_open_with(gossip, &query, &history), GOSSIP_OK);
     else if (reading == READING_READER)
-        assert_int_equal(gossip_reader_open(gossip, NULL, &reader), GOSSIP_OK);
+        assert_int_equal(gossip_reader_open(gossip, nullptr, &reader), GOSSIP_OK);
     else
         assert_int_equal(gossip_log_open(gossip, GOSSIP_LOG_EVENTS, &log), GOSSIP_OK);
     gossip_values_close(values);
@@ -310,7 +309,8 @@ STORY(restarted_node_waits, .seeds = 4)
 
 STORY(ten_new_nodes_change_no_value, .stores = IN_MEMORY, .seeds = 1, .is_dear = true)
 {
-    enum { KEYS = 20000, NEW_NODES = 10 };
+    constexpr int KEYS = 20000;
+    constexpr int NEW_NODES = 10;
     struct world *world = story_begin_with(
         story, 1, &(struct world_options){.nodes_max = 1 + NEW_NODES, .unchecked = true});
     char key[16];
@@ -331,7 +331,7 @@ STORY(ten_new_nodes_change_no_value, .stores = IN_MEMORY, .seeds = 1, .is_dear =
 
 enum outcome { AT_ONCE, WITH_VALUES, ALONE, TIMES_OUT, GIVES_UP };
 enum age { IS_READY, IS_NEW, IS_RESTARTED };
-enum { TIMEOUT_MS = 3000 };
+constexpr int TIMEOUT_MS = 3000;
 
 /* OLD has the key, so the write is refused as STALE if NEW judges it by the cluster's values. */
 static enum outcome outcome_of(struct story *story, enum age age, bool has_peer, bool complete,

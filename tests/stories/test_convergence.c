@@ -15,7 +15,10 @@
 
 #include "gossip/base/splitmix.h"
 
-enum { NODES_MAX = 7, SEEDS = 75, STEPS = 60, QUIET_MS = 300000 };
+constexpr int NODES_MAX = 7;
+constexpr int SEEDS = 75;
+constexpr int STEPS = 60;
+constexpr int QUIET_MS = 300000;
 
 struct weather {
     struct world *world;

@@ -12,11 +12,9 @@ enum { HUB, WRITER, GONE };
 
 static unsigned alarms;
 
-static void count_alarm(void *context, uint64_t time_ms, const char *line)
+static void count_alarm(void *, uint64_t, const char *line)
 {
-    (void)context;
-    (void)time_ms;
-    alarms += strstr(line, "notices: peer-silent") != NULL;
+    alarms += strstr(line, "notices: peer-silent") != nullptr;
 }
 
 static struct world *begin_crowd(struct story *story, unsigned nodes, uint32_t latency_ms,
@@ -37,7 +35,7 @@ static struct world *begin_crowd(struct story *story, unsigned nodes, uint32_t l
     }
     for (unsigned i = 0; i < nodes; i++)
         story_tells(world, i, "up");
-    world_set_narrator(world, count_alarm, NULL);
+    world_set_narrator(world, count_alarm, nullptr);
     world_run(world, 6 * (uint64_t)STORY_MINUTE_MS);
     return world;
 }
@@ -101,7 +99,7 @@ static void assert_return_is_no_flood(struct world *world)
 STORY(few_tell_of_a_death_and_none_passes_the_next_put_on, .stores = IN_MEMORY, .seeds = 2,
       .is_dear = true)
 {
-    enum { NODES = 60 };
+    constexpr int NODES = 60;
     struct world *world = begin_crowd(story, NODES, 1, 0, "probe-period = 5s\n");
 
     await_news_of_death(world, 25 * STORY_SECOND_MS);
@@ -113,7 +111,8 @@ STORY(few_tell_of_a_death_and_none_passes_the_next_put_on, .stores = IN_MEMORY, 
 
 STORY(cluster_is_large_also_while_many_are_down, .stores = IN_MEMORY, .seeds = 2, .is_dear = true)
 {
-    enum { NODES = 40, DOWN = 10 };
+    constexpr int NODES = 40;
+    constexpr int DOWN = 10;
     struct world *world = begin_crowd(story, NODES, 1, 0, "probe-period = 5s\n");
 
     for (unsigned i = 0; i < DOWN; i++)
@@ -129,7 +128,7 @@ STORY(cluster_is_large_also_while_many_are_down, .stores = IN_MEMORY, .seeds = 2
  * peers that have sent it their lists. Among few nodes, it does so even after a restart. */
 STORY(first_to_meet_after_a_heal_passes_events_on, .stores = IN_MEMORY, .seeds = 4, .is_dear = true)
 {
-    enum { CUT_OFF = 2 };
+    constexpr int CUT_OFF = 2;
     bool is_small = story->seed % 2 == 0;
     unsigned rest = is_small ? 8 : 34;
     unsigned finder = rest - 1;
@@ -161,7 +160,9 @@ STORY(first_to_meet_after_a_heal_passes_events_on, .stores = IN_MEMORY, .seeds =
 STORY(last_to_lose_a_living_member_still_tells_its_list, .stores = IN_MEMORY, .seeds = 2,
       .is_dear = true)
 {
-    enum { NODES = 40, FIRST = 10, LAST = FIRST + 8 };
+    constexpr int NODES = 40;
+    constexpr int FIRST = 10;
+    constexpr int LAST = FIRST + 8;
     struct world *world = begin_crowd(story, NODES, 1, 0, "probe-period = 5s\n");
 
     for (unsigned i = FIRST; i <= LAST; i++) {
@@ -185,7 +186,7 @@ STORY(last_to_lose_a_living_member_still_tells_its_list, .stores = IN_MEMORY, .s
 /* The hub hears of the death from six others, before it would tell anybody. */
 STORY(quiet_gateway_answers_with_its_list, .stores = IN_MEMORY, .seeds = 2, .is_dear = true)
 {
-    enum { NODES = 40 };
+    constexpr int NODES = 40;
     struct world *world = begin_crowd(story, NODES, 1, 0, "probe-period = 5s\n");
     struct gossip_node *node = node_of(world, WRITER);
 
@@ -199,7 +200,8 @@ STORY(quiet_gateway_answers_with_its_list, .stores = IN_MEMORY, .seeds = 2, .is_
 /* Requests that name authors would add a kilobyte for each peer. */
 STORY(newly_met_peer_is_asked_about_no_author, .stores = IN_MEMORY, .seeds = 1, .is_dear = true)
 {
-    enum { NODES = 60, BYTES_A_PEER = 2500 };
+    constexpr int NODES = 60;
+    constexpr int BYTES_A_PEER = 2500;
     struct world *world = begin_crowd(story, NODES, 1, 0, "");
     struct gossip_node *node;
 
@@ -262,7 +264,7 @@ STORY(hub_expects_nats_after_its_own_absence, .stores = IN_MEMORY, .seeds = 2, .
 
 STORY(death_on_a_lan_is_no_sign_of_a_nat, .stores = IN_MEMORY, .seeds = 4)
 {
-    enum { NODES = 8 };
+    constexpr int NODES = 8;
     struct world *world = begin_crowd(story, NODES, 1, 0, "");
     struct gossip_node *node = node_of(world, WRITER);
 
@@ -280,7 +282,7 @@ STORY(death_on_a_lan_is_no_sign_of_a_nat, .stores = IN_MEMORY, .seeds = 4)
 /* As after a catch-up from a slow source, all have asked each other to pass events on. */
 STORY(lan_stops_expecting_nats, .stores = IN_MEMORY, .seeds = 2, .is_dear = true)
 {
-    enum { NODES = 36 };
+    constexpr int NODES = 36;
     struct world *world = begin_crowd(story, NODES, 1, 0, "");
     struct gossip_node *hub = node_of(world, HUB);
     struct gossip_node *node = node_of(world, WRITER);
@@ -304,9 +306,9 @@ STORY(more_members_than_addresses_are_told, .stores = IN_MEMORY, .seeds = 1)
     struct gossip *gossip = pause_all(world);
 
     for (uint64_t count = 1; count <= TARGETS_MAX + 1; count++) {
-        uint8_t seed[GOSSIP_SEED_SIZE] = {0};
+        uint8_t seed[GOSSIP_SEED_SIZE] = {};
         struct gossip_identity *member;
-        struct telling telling = {0};
+        struct telling telling = {};
 
         put_fixed(seed, count, 8);
         assert_int_equal(
@@ -316,7 +318,7 @@ STORY(more_members_than_addresses_are_told, .stores = IN_MEMORY, .seeds = 1)
             own_records_take(gossip, member->certificate.bytes, member->certificate.size),
             GOSSIP_OK);
         gossip_identity_destroy(member);
-        assert_int_equal(cause_of_members(&(struct subject){.gossip = gossip}, &telling) != NULL,
+        assert_int_equal(cause_of_members(&(struct subject){.gossip = gossip}, &telling) != nullptr,
                          count > TARGETS_MAX);
         telling_clear(&telling);
     }

@@ -19,14 +19,12 @@
 #include "gossip/library/host.h"
 #include "gossip/library/service.h"
 
-enum {
-    NODES = 3,
-    ELSEWHERE = NODES, /* An address where no node is. */
-    RECORDED_MAX = 8192,
-    FIRST_MESSAGE = 10, /* Kinds from here on are of the messages in boxes. */
-    WELCOME_SHORTEST = 90,
-    BOX_SHORTEST = 97,
-};
+constexpr int NODES = 3;
+constexpr int ELSEWHERE = NODES; /* An address where no node is. */
+constexpr int RECORDED_MAX = 8192;
+constexpr int FIRST_MESSAGE = 10; /* Kinds from here on are of the messages in boxes. */
+constexpr int WELCOME_SHORTEST = 90;
+constexpr int BOX_SHORTEST = 97;
 
 struct recorded {
     unsigned from;
@@ -127,7 +125,7 @@ static bool tap(void *context, unsigned from, unsigned to, const struct gossip_d
     wire->random = wire->random * UINT64_C(6364136223846793005) + UINT64_C(1442695040888963407);
     if ((wire->random >> 33) % 100 < wire->loss_percent)
         return true;
-    if (wire->all != NULL && wire->count < RECORDED_MAX)
+    if (wire->all != nullptr && wire->count < RECORDED_MAX)
         wire->all[wire->count++] = recorded;
     return false;
 }
@@ -424,39 +422,33 @@ static void altered(unsigned kind)
     wire_destroy(twin);
 }
 
-static void altered_hellos(void **state)
+static void altered_hellos(void **)
 {
-    (void)state;
     altered(DATAGRAM_HELLO);
 }
 
-static void altered_welcomes(void **state)
+static void altered_welcomes(void **)
 {
-    (void)state;
     altered(DATAGRAM_WELCOME);
 }
 
-static void altered_digests(void **state)
+static void altered_digests(void **)
 {
-    (void)state;
     altered(FIRST_MESSAGE + MESSAGE_DIGEST);
 }
 
-static void altered_pulls(void **state)
+static void altered_pulls(void **)
 {
-    (void)state;
     altered(FIRST_MESSAGE + MESSAGE_PULL);
 }
 
-static void altered_parts(void **state)
+static void altered_parts(void **)
 {
-    (void)state;
     altered(FIRST_MESSAGE + MESSAGE_PART);
 }
 
-static void altered_addresses(void **state)
+static void altered_addresses(void **)
 {
-    (void)state;
     altered(FIRST_MESSAGE + MESSAGE_ADDRESSES);
 }
 
@@ -464,7 +456,7 @@ static void altered_addresses(void **state)
 static struct wire *wire_recorded(uint64_t seed)
 {
     struct wire *wire = wire_create(seed, 0, 0);
-    unsigned kinds[FIRST_MESSAGE + MESSAGE_KINDS] = {0};
+    unsigned kinds[FIRST_MESSAGE + MESSAGE_KINDS] = {};
 
     wire->all = calloc(RECORDED_MAX, sizeof(*wire->all));
     assert_non_null(wire->all);
@@ -484,13 +476,12 @@ static struct wire *wire_recorded(uint64_t seed)
 }
 
 /* Of another cluster, even one in which the same names and addresses are used. */
-static void foreign_datagrams(void **state)
+static void foreign_datagrams(void **)
 {
     struct wire *wire = wire_create(5, 0, 0);
     struct wire *twin = wire_create(5, 0, 0);
     struct wire *other = wire_recorded(6);
 
-    (void)state;
     assert_true(world_run_until(wire->world, story_in_step, 60000));
     assert_true(world_run_until(twin->world, story_in_step, 60000));
     for (size_t i = 0; i < other->count; i++) {
@@ -509,7 +500,7 @@ static void foreign_datagrams(void **state)
 }
 
 /* Keys of a member in two clusters: what it boxes in one does not open in the other. */
-static void foreign_boxes_of_known_keys(void **state)
+static void foreign_boxes_of_known_keys(void **)
 {
     const struct gossip_crypto *crypto = gossip_crypto_sodium();
     struct wire *wire = wire_create(5, 0, 0);
@@ -524,7 +515,6 @@ static void foreign_boxes_of_known_keys(void **state)
     uint8_t data[GOSSIP_DATAGRAM_MAX];
     uint8_t key[32];
 
-    (void)state;
     assert_true(world_run_until(wire->world, story_in_step, 60000));
     assert_int_equal(cluster_make(crypto, seed, seed, &cluster), GOSSIP_OK);
     assert_int_equal(identity_make(crypto, cluster, "n2", 0, sender->seed, &same), GOSSIP_OK);
@@ -624,13 +614,12 @@ static void deliver_late(struct wire *wire)
     come_to_rest(wire);
 }
 
-static void replayed_traffic(void **state)
+static void replayed_traffic(void **)
 {
     struct wire *wire = wire_recorded(11);
     const enum gossip_verdict seen[2] = {GOSSIP_DATAGRAM_REPLAYED, GOSSIP_DATAGRAM_UNPROVEN};
     const enum gossip_verdict other_boot[2] = {GOSSIP_DATAGRAM_UNPROVEN, GOSSIP_DATAGRAM_UNPROVEN};
 
-    (void)state;
     deliver_late(wire);
     for (unsigned i = 0; i < NODES; i++) {
         come_to_rest(wire);
@@ -664,7 +653,7 @@ static void replayed_traffic(void **state)
 
 /* A node that has heard of nobody yet gets old boxes from where nobody is, all the time: a hello a
  * period is all that goes there. */
-static void hellos_to_the_unproven_are_few(void **state)
+static void hellos_to_the_unproven_are_few(void **)
 {
     struct wire *wire = wire_recorded(12);
     struct gossip_address elsewhere = address_of(wire, ELSEWHERE);
@@ -672,7 +661,6 @@ static void hellos_to_the_unproven_are_few(void **state)
     uint64_t received = 0;
     size_t count = wire->count;
 
-    (void)state;
     world_kill(wire->world, 1, VIRTUAL_DAMAGE_NONE);
     for (unsigned i = 0; i < NODES; i += 2)
         world_cut(wire->world, i, 1);
@@ -730,9 +718,8 @@ static void moved(unsigned kind, enum gossip_verdict verdict)
     wire_destroy(wire);
 }
 
-static void moved_datagrams(void **state)
+static void moved_datagrams(void **)
 {
-    (void)state;
     moved(DATAGRAM_WELCOME, GOSSIP_DATAGRAM_UNASKED);
     moved(FIRST_MESSAGE + MESSAGE_DIGEST, GOSSIP_DATAGRAM_UNPROVEN);
     moved(FIRST_MESSAGE + MESSAGE_PULL, GOSSIP_DATAGRAM_UNPROVEN);
@@ -741,11 +728,10 @@ static void moved_datagrams(void **state)
 }
 
 /* A node's own hellos come back to it, time and again: it does not give up whom it joins. */
-static void reflected_hellos(void **state)
+static void reflected_hellos(void **)
 {
     struct wire *wire = wire_create(9, 0, DATAGRAM_HELLO);
 
-    (void)state;
     for (unsigned i = 0; i < 10; i++) {
         for (unsigned j = 0; j < 400 && !wire->held; j++)
             world_run(wire->world, 25);
@@ -772,8 +758,8 @@ int main(int argc, char **argv)
         cmocka_unit_test(moved_datagrams),   cmocka_unit_test(reflected_hellos),
     };
 
-    first_seed = seed == NULL ? 0 : 1000 * strtoull(seed, NULL, 10);
+    first_seed = seed == nullptr ? 0 : 1000 * strtoull(seed, nullptr, 10);
     if (argc > 1)
         cmocka_set_test_filter(argv[1]); /* One story: its name, with * and ?. */
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

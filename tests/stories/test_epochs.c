@@ -45,7 +45,7 @@ static size_t epochs_after_a_write(struct world *world)
 
 STORY(silent_member_costs_an_epoch, .stores = ON_SQLITE, .seeds = 2, .has_bare_name = true)
 {
-    struct world *world = story_begin_with(story, 3, &(struct world_options){0});
+    struct world *world = story_begin_with(story, 3, &(struct world_options){});
 
     story_meet(world);
     reboot(world, 0);
@@ -100,7 +100,7 @@ STORY(twin_shows_a_rollback_inside_a_partition, .stores = ON_SQLITE, .seeds = 2,
 
 STORY(kill_at_any_moment_opens_no_epoch, .stores = ON_SQLITE, .seeds = 2, .has_bare_name = true)
 {
-    struct world *world = story_begin_with(story, 2, &(struct world_options){0});
+    struct world *world = story_begin_with(story, 2, &(struct world_options){});
 
     story_meet(world);
     story_part_all(world);
@@ -142,7 +142,7 @@ static uint64_t first_write_ms(struct world *world, void (*end)(struct world *, 
 STORY(reboot_costs_the_first_write_a_round_trip, .stores = ON_SQLITE, .seeds = 8,
       .has_bare_name = true)
 {
-    enum { LATENCY_MS = 50 };
+    constexpr int LATENCY_MS = 50;
     struct world *world = story_begin(story, 5);
     uint64_t restart_ms;
 
@@ -218,8 +218,8 @@ STORY(waiting_put_spares_what_arrives, .seeds = 4, .has_bare_name = true)
     static const struct gossip_retention nothing = {.size = sizeof(nothing)};
     struct world *world =
         story_begin_with(story, 3, &(struct world_options){.absent_ms = STORY_MINUTE_MS});
-    const struct gossip_publication pen = story_put_of("pen", NULL);
-    const struct gossip_publication ink = story_put_of("ink", NULL);
+    const struct gossip_publication pen = story_put_of("pen", nullptr);
+    const struct gossip_publication ink = story_put_of("ink", nullptr);
     bool has_floor = story->seed % 2 == 0;
     struct gossip_pruned pruned;
 
@@ -241,7 +241,7 @@ STORY(waiting_put_spares_what_arrives, .seeds = 4, .has_bare_name = true)
     assert_int_equal(world_asked(world, 0), 2);
     /* So that the puts are still waiting when the floor is here. */
     host_hold_share(world_gossip(world, 0), 1);
-    for (struct publication *at = world_gossip(world, 0)->first; at != NULL; at = at->next) {
+    for (struct publication *at = world_gossip(world, 0)->first; at != nullptr; at = at->next) {
         at->share = 1;
     }
     world_gossip(world, 0)->shares[1] = world_gossip(world, 0)->shares[0];
@@ -306,7 +306,7 @@ static bool is_half_way(struct world *world)
 STORY(new_nodes_take_all_epochs, .stores = ON_SQLITE, .seeds = 2, .has_bare_name = true,
       .is_dear = true)
 {
-    enum { EPOCHS = 150 };
+    constexpr int EPOCHS = 150;
     struct world *world = story_begin_with(
         story, 1, &(struct world_options){.nodes_max = 3, .budgets[GOSSIP_BUDGET_EPOCHS] = 1});
     struct gossip_pruned pruned = {.size = sizeof(pruned)};
@@ -356,13 +356,13 @@ STORY(readers_skip_a_replaced_put, .stores = ON_SQLITE, .seeds = 2, .has_bare_na
     story_tells(world, 0, "pay");
     story_settle(world);
     assert_int_equal(story_stats(world, 0).reissued, 2);
-    assert_int_equal(gossip_reader_open(world_gossip(world, 2), NULL, &reader), GOSSIP_OK);
+    assert_int_equal(gossip_reader_open(world_gossip(world, 2), nullptr, &reader), GOSSIP_OK);
     while (gossip_reader_next(reader, &event) == 1)
-        published += gossip_reader_key(reader) == NULL;
+        published += gossip_reader_key(reader) == nullptr;
     assert_int_equal(gossip_reader_next(reader, &event), GOSSIP_ERR_PRUNED);
     assert_int_equal(gossip_reader_accept_loss(reader), 1);
     while (gossip_reader_next(reader, &event) == 1)
-        published += gossip_reader_key(reader) == NULL;
+        published += gossip_reader_key(reader) == nullptr;
     assert_int_equal(gossip_reader_accept_loss(reader), 0);
     gossip_reader_close(reader);
     assert_int_equal(published, 2);
@@ -395,7 +395,7 @@ static char *short_token(struct world *world, unsigned node, unsigned without)
     char *brief;
 
     assert_int_equal(gossip_token(gossip, &text), GOSSIP_OK);
-    assert_int_equal(token_decode(TOKEN_CURSOR, cluster, text, &token, NULL), GOSSIP_OK);
+    assert_int_equal(token_decode(TOKEN_CURSOR, cluster, text, &token, nullptr), GOSSIP_OK);
     free(text);
     if (without != node) {
         ptrdiff_t place =
@@ -416,7 +416,7 @@ STORY(short_cursor_on_another_branch, .stores = ON_SQLITE, .seeds = 2, .has_bare
 {
     struct world *world = story_begin(story, 4);
     struct author *first;
-    struct seen seen = {0};
+    struct seen seen = {};
     struct publish_terms terms = {.has_seen = true};
     struct gossip *n4 = world_gossip(world, 3);
     char *token;
@@ -433,7 +433,7 @@ STORY(short_cursor_on_another_branch, .stores = ON_SQLITE, .seeds = 2, .has_bare
     free(token);
     token = short_token(world, 2, 2);
     assert_int_equal(
-        token_decode(TOKEN_CURSOR, n4->node->identity->cluster, token, &terms.seen, NULL),
+        token_decode(TOKEN_CURSOR, n4->node->identity->cluster, token, &terms.seen, nullptr),
         GOSSIP_OK);
     assert_int_equal(terms.seen.count, 1);
     for (int is_other = 0; is_other < 2; is_other++) {
@@ -465,7 +465,7 @@ STORY(short_tokens_outlast_floors, .stores = ON_SQLITE, .seeds = 2, .has_bare_na
       .is_dear = true)
 {
     static const struct gossip_retention all = {.size = sizeof(all)};
-    struct world *world = story_begin_with(story, 1, &(struct world_options){0});
+    struct world *world = story_begin_with(story, 1, &(struct world_options){});
     struct gossip_pruned pruned = {.size = sizeof(pruned)};
     char *tokens[2];
 
@@ -493,7 +493,7 @@ STORY(many_authors_are_a_warning, .stores = ON_SQLITE, .seeds = 2, .has_bare_nam
     struct subject subject = {.gossip = world_gossip(world, 0),
                               .identity = world_identity(world, 0)};
     struct gossip_vclock *clock = &subject.gossip->node->have;
-    struct text text = {0};
+    struct text text = {};
 
     for (uint32_t i = 0; i < 8000; i++) {
         assert_int_equal(gossip_vclock_set(clock, i, 1), GOSSIP_OK);

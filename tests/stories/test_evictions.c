@@ -16,7 +16,7 @@
 #include "gossip/library/service.h"
 #include "tests/support/evil.h"
 
-enum { NODES = 4 };
+constexpr int NODES = 4;
 
 static enum gossip_standing standing(struct world *world, unsigned node, unsigned of)
 {
@@ -62,7 +62,7 @@ STORY(the_evicted_acks_nothing, .stores = ON_SQLITE)
     assert_true(world_publish(world, 1, "slow", 4));
     assert_true(world_evict_by(world, 1, 0));
     world_run(world, STORY_MINUTE_MS);
-    world_set_tap(world, NULL, NULL);
+    world_set_tap(world, nullptr, nullptr);
     assert_int_equal(standing(world, 1, 1), GOSSIP_STANDING_EVICTED);
     story_end(story);
 }
@@ -174,7 +174,7 @@ static void give_rights(struct world *world, unsigned node, unsigned rights)
 
     snprintf(name, sizeof(name), "n%u", node + 1);
     certificate_make(gossip_crypto_sodium(),
-                     &(struct signer){identity->cluster, NULL, world_cluster(world)->secret},
+                     &(struct signer){identity->cluster, nullptr, world_cluster(world)->secret},
                      identity->key, name, rights, &identity->certificate);
 }
 
@@ -193,9 +193,9 @@ STORY(by_own_right, .stores = IN_MEMORY)
     assert_true(world_run_until(world, story_in_step, STORY_MINUTE_MS));
     story_tells(world, 2, "before");
     assert_true(world_run_until(world, story_in_step, STORY_MINUTE_MS));
-    assert_int_equal(gossip_evict(world_gossip(world, 0), key, NULL), GOSSIP_ERR_PERMISSION);
-    assert_int_equal(gossip_evict(world_gossip(world, 1), key, NULL), GOSSIP_OK);
-    assert_int_equal(gossip_evict(world_gossip(world, 1), key, NULL), GOSSIP_ERR_EXISTS);
+    assert_int_equal(gossip_evict(world_gossip(world, 0), key, nullptr), GOSSIP_ERR_PERMISSION);
+    assert_int_equal(gossip_evict(world_gossip(world, 1), key, nullptr), GOSSIP_OK);
+    assert_int_equal(gossip_evict(world_gossip(world, 1), key, nullptr), GOSSIP_ERR_EXISTS);
     world_wake(world, &world->nodes[1]);
     assert_true(world_run_until(world, knows_why, STORY_MINUTE_MS));
     assert_int_equal(world_tell(world, 2, "after"), 0);
@@ -272,15 +272,15 @@ STORY(goes_on_talking, .stores = IN_MEMORY)
     assert_true(evil_join(evil, 1));
     evil_author_start(&author, evil, 1);
     for (unsigned i = 0; i < 4; i++)
-        evil_publish(&author, NULL, 0, "evil");
-    evil_push(evil, 0, &author, 1, 2, NULL);
+        evil_publish(&author, nullptr, 0, "evil");
+    evil_push(evil, 0, &author, 1, 2, nullptr);
     world_run(world, STORY_SECOND_MS);
     evict_evil(story, evil, 0);
     world_run(world, 20 * STORY_SECOND_MS);
     evil_forget(evil);
     for (unsigned i = 0; i < 3; i++) {
         assert_false(evil_join(evil, i));
-        evil_push(evil, i, &author, 1, 4, NULL);
+        evil_push(evil, i, &author, 1, 4, nullptr);
         world_run(world, 5 * STORY_SECOND_MS);
         story_tells(world, i, "secret");
     }
@@ -307,12 +307,12 @@ STORY(forged, .stores = IN_MEMORY)
 
     assert_true(evil_join(evil, 1));
     gossip_crypto_sodium()->key_pair(seed, key, secret);
-    eviction_make(gossip_crypto_sodium(), &(struct signer){identity->cluster, NULL, secret},
-                  victim->key, NULL, 0, &eviction);
+    eviction_make(gossip_crypto_sodium(), &(struct signer){identity->cluster, nullptr, secret},
+                  victim->key, nullptr, 0, &eviction);
     give_record(evil, 1, eviction.id, eviction.bytes, eviction.size);
     eviction_make(gossip_crypto_sodium(),
                   &(struct signer){identity->cluster, identity->key, identity->secret}, victim->key,
-                  NULL, 0, &eviction);
+                  nullptr, 0, &eviction);
     give_record(evil, 1, eviction.id, eviction.bytes, eviction.size);
     world_run(world, STORY_MINUTE_MS);
     assert_int_equal(standing(world, 1, 1), GOSSIP_STANDING_MEMBER);
@@ -337,8 +337,8 @@ static void make_deputy(struct world *world, struct deputy *ret_deputy)
     const struct gossip_cluster *cluster = world_cluster(world);
 
     crypto->key_pair(seed, ret_deputy->key, ret_deputy->secret);
-    certificate_make(crypto, &(struct signer){cluster->key, NULL, cluster->secret}, ret_deputy->key,
-                     "deputy", GOSSIP_RIGHT_ADMIT, &ret_deputy->certificate);
+    certificate_make(crypto, &(struct signer){cluster->key, nullptr, cluster->secret},
+                     ret_deputy->key, "deputy", GOSSIP_RIGHT_ADMIT, &ret_deputy->certificate);
 }
 
 /* A member that deputy has admitted, not the cluster. */

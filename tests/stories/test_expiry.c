@@ -10,7 +10,7 @@
 
 static size_t count_silent(struct gossip *gossip, uint64_t silent_ms)
 {
-    struct writer keys = {0};
+    struct writer keys = {};
 
     (void)member_expiry_find_silent(gossip, silent_ms, &keys);
     free(keys.data);
@@ -78,7 +78,7 @@ static struct gossip_cluster *lend_key(void *cluster)
     struct gossip_cluster *copy;
 
     gossip_cluster_to_text(cluster, text);
-    assert_int_equal(gossip_cluster_from_text(text, strlen(text), &copy, NULL), GOSSIP_OK);
+    assert_int_equal(gossip_cluster_from_text(text, strlen(text), &copy, nullptr), GOSSIP_OK);
     return copy;
 }
 
@@ -99,7 +99,7 @@ STORY(who_removes_guests, .stores = IN_MEMORY, .seed = 1)
 
     gossip->key_reader.read = lend_key;
     gossip->key_reader.context = world->cluster;
-    gossip->options.transport = NULL; /* It hears nobody. */
+    gossip->options.transport = nullptr; /* It hears nobody. */
     assert_false(has_expired(gossip, guest));
     gossip->options.transport = transport;
     set_rights(world, GUEST, false); /* It hears no majority. */
@@ -121,7 +121,7 @@ STORY(only_a_thousand_wait, .stores = IN_MEMORY, .seed = 1)
         struct grant grant;
 
         admit_grant(gossip, world_cluster(world), key, "m", GUEST | GOSSIP_MAY_RETURN,
-                    &(struct write_limit){0}, &grant);
+                    &(struct write_limit){}, &grant);
         assert_int_equal(members_add(gossip->node, &grant.certificate), GOSSIP_OK);
         guests[i] = peer_with(gossip, key);
     }
@@ -139,7 +139,7 @@ STORY(neighbours_are_asked_first, .stores = IN_MEMORY, .seed = 1)
 {
     struct world *world = begin_with(story, 2, (struct world_options){.expiry_s = EXPIRY_S});
     struct gossip *gossip = world_gossip(world, 0);
-    struct writer keys = {0};
+    struct writer keys = {};
 
     assert_int_equal(world_add(world), 2);
     story_meet(world);

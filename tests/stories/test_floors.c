@@ -19,7 +19,8 @@
 #include "gossip/values.h"
 #include "tests/support/story_values.h"
 
-enum { ABSENT = 20 * STORY_MINUTE_MS, SEEDS = 3 };
+constexpr int ABSENT = 20 * STORY_MINUTE_MS;
+constexpr int SEEDS = 3;
 
 static struct world *begin_with(struct story *story, unsigned nodes, uint64_t observers)
 {
@@ -77,7 +78,7 @@ static struct gossip_pruned prune_now(struct world *world, unsigned node,
 static struct gossip_pruned prune(struct world *world, unsigned node)
 {
     ask(world, node);
-    return prune_now(world, node, (struct gossip_retention){0});
+    return prune_now(world, node, (struct gossip_retention){});
 }
 
 static void prunes_all(struct world *world, unsigned node)
@@ -122,15 +123,14 @@ static void prunes_wrongly(struct world *world, unsigned node)
         holdings->flags = RECEIPT_KEEPS_EVENTS | RECEIPT_TAKES_FLOORS;
         assert_int_equal(gossip_vclock_copy(&holdings->clock, &liar->have), GOSSIP_OK);
     }
-    assert_int_equal(prune_now(world, node, (struct gossip_retention){0}).kept,
-                     GOSSIP_KEPT_NOTHING);
+    assert_int_equal(prune_now(world, node, (struct gossip_retention){}).kept, GOSSIP_KEPT_NOTHING);
 }
 
 /* The node then counts as one that may lack values. Else it would delete the value everywhere. */
 static void drops_kept_value(struct world *world, unsigned node)
 {
     struct gossip_node *liar = world_gossip(world, node)->node;
-    struct kept_event event = {0};
+    struct kept_event event = {};
     struct floor_commit commit;
 
     floor_commit_begin(liar, kept_of(liar), &commit);
@@ -175,7 +175,7 @@ STORY(who_has_what, .seeds = SEEDS)
     assert_int_equal(member_of(world, 0, 2).hold, GOSSIP_HOLD_LACKS);
     assert_int_equal(member_of(world, 0, 3).hold, GOSSIP_HOLD_NONE);
     assert_int_equal(gossip_member_lacks_since(gossip, index_of(world, 0, 1), &since_ms), 0);
-    assert_int_equal(gossip_member_lacks_since(gossip, index_of(world, 0, 2), NULL), 1);
+    assert_int_equal(gossip_member_lacks_since(gossip, index_of(world, 0, 2), nullptr), 1);
     assert_int_equal(gossip_member_lacks_since(gossip, index_of(world, 0, 2), &since_ms), 1);
     assert_int_equal(gossip_event_get(gossip, (struct gossip_dot){0, 2}, &event), GOSSIP_OK);
     assert_int_equal(since_ms, event.time_ms);
@@ -238,7 +238,7 @@ STORY(away_too_long, .seeds = SEEDS)
     prunes_all(world, 2);
     world_isolate(world, 2);
     story_tells(world, 2, "alone");
-    story_puts(world, 1, NULL);
+    story_puts(world, 1, nullptr);
     world_run(world, ABSENT / 2);
     restart(world, 0); /* The time of absence goes on. */
     assert_int_equal(prune(world, 0).kept, GOSSIP_KEPT_MEMBER);
@@ -454,9 +454,8 @@ static void put_numbered(struct world *world, unsigned node, unsigned number, si
                                                         .deletes = size == 0}));
 }
 
-static int count_entry(void *context, const struct gossip_entry *entry)
+static int count_entry(void *context, const struct gossip_entry *)
 {
-    (void)entry;
     ++*(unsigned *)context;
     return 0;
 }
@@ -480,7 +479,9 @@ static bool is_half_way(struct world *world)
 /* Many pages, one of many chunks, over a link that loses; and nothing is left after the deletes. */
 STORY(many_values, .seeds = SEEDS)
 {
-    enum { COUNT = 130, LARGE = 200000, USUAL = 8000 };
+    constexpr int COUNT = 130;
+    const int LARGE = 200000;
+    constexpr int USUAL = 8000;
     struct world *world = begin(story, 2);
     struct virtual_link link = virtual_network_link(world_network(world), 0, 1);
     struct gossip_value value = {.size = sizeof(value)};
@@ -587,7 +588,7 @@ static void keeps_again(struct gossip_node *liar, struct kept_event *event)
 static void revives(struct world *world, const char *text, bool is_pruned_early)
 {
     struct gossip_node *liar = world_gossip(world, 0)->node;
-    struct kept_event event = {0};
+    struct kept_event event = {};
 
     story_puts(world, 1, "V");
     prunes_all(world, 0);
@@ -624,14 +625,14 @@ STORY(revived_against_floor, .seeds = 1)
 
     for (unsigned i = 0; i < 600; i++)
         put_numbered(world, 0, i, 1);
-    revives(world, NULL, false);
+    revives(world, nullptr, false);
     prunes_all(world, 1);
     end_corrected(story, "V", "");
 }
 
 STORY(revived_against_archive, .seeds = 1)
 {
-    revives(begin(story, 2), NULL, false);
+    revives(begin(story, 2), nullptr, false);
     end_corrected(story, "V", "");
 }
 
@@ -651,7 +652,7 @@ STORY(revived_at_old_taker, .seeds = 1)
     prunes_all(world, 1);
     world_add(world);
     settle(world);
-    revives(world, NULL, false);
+    revives(world, nullptr, false);
     end_corrected(story, "V", "");
 }
 
@@ -662,7 +663,7 @@ STORY(taker_deletes_nothing, .seeds = 1)
     struct world *world = begin(story, 2);
     struct gossip_node *liar = world_gossip(world, 0)->node;
     char *saw_nothing = world_context(world, 1, STORY_KEY);
-    struct kept_event event = {0};
+    struct kept_event event = {};
     char *saw_v;
 
     story_puts(world, 0, "V");
@@ -697,13 +698,13 @@ STORY(delete_outlasts_cut, .seeds = 1)
 {
     struct world *world = begin(story, 3);
     struct gossip_node *liar = world_gossip(world, 0)->node;
-    struct kept_event event = {0};
+    struct kept_event event = {};
 
     story_puts(world, 1, "V");
     prunes_all(world, 0);
     assert_int_equal(kept_next(kept_of(liar), STORY_KEY, &event), 1);
     world_isolate(world, 2);
-    story_puts(world, 0, NULL);
+    story_puts(world, 0, nullptr);
     settle(world);
     prunes_wrongly(world, 0);
     keeps_again(liar, &event);
@@ -810,7 +811,7 @@ STORY(values_of_a_pruned_branch_survive, .stores = ON_SQLITE)
 /* Fifteen nodes have taken a floor. When idle, none polls all its peers every five minutes. */
 STORY(takers_are_quiet, .seeds = 1)
 {
-    enum { NODES = 16 };
+    constexpr int NODES = 16;
     struct world *world =
         story_begin_with(story, 1, &(struct world_options){.unchecked = true, .nodes_max = NODES});
     const struct gossip_node *node;

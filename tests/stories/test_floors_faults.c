@@ -17,7 +17,9 @@
 #include "tests/support/allocation.h"
 #include "tests/support/story_values.h"
 
-enum { ABSENT = STORY_MINUTE_MS, PAGE = 4096, LARGE = 60000 };
+constexpr int ABSENT = STORY_MINUTE_MS;
+constexpr int PAGE = 4096;
+constexpr int LARGE = 60000;
 
 enum fault { CRASH, WRITE, SYNC, FULL, MEMORY };
 
@@ -44,7 +46,7 @@ static int feed(int result)
 
 int __wrap_gossip_run(struct gossip *gossip)
 {
-    if (gossip != starved || gossip->node->gap == NULL)
+    if (gossip != starved || gossip->node->gap == nullptr)
         return __real_gossip_run(gossip);
     starve();
     assert_int_equal(feed(__real_gossip_run(gossip)), GOSSIP_OK);
@@ -84,15 +86,15 @@ static int prune(struct world *world, unsigned node, uint64_t keep_events)
     return prune_now(world_gossip(world, node), keep_events);
 }
 
-static void fail_on_line(void *context, const char *line)
+static void fail_on_line(void *, const char *line)
 {
-    (void)context;
     fail_msg("%s", line);
 }
 
 static void holds(struct world *world, const char *values)
 {
-    assert_int_equal(gossip_verify(world_gossip(world, 0), fail_on_line, NULL, NULL), GOSSIP_OK);
+    assert_int_equal(gossip_verify(world_gossip(world, 0), fail_on_line, nullptr, nullptr),
+                     GOSSIP_OK);
     assert_string_equal(story_values(world, 0), values);
 }
 
@@ -104,7 +106,7 @@ static void arm(struct world *world, enum fault fault, uint64_t k)
         world_fail_disk(world, 0, fault == WRITE ? VIRTUAL_WRITE : VIRTUAL_SYNC, k, 1);
     if (fault == FULL)
         world_fill_disk(world, 0, (k - 1) * PAGE);
-    starved = fault == MEMORY ? world_gossip(world, 0) : NULL;
+    starved = fault == MEMORY ? world_gossip(world, 0) : nullptr;
     allocations_left = fault == MEMORY ? (size_t)k : 0;
 }
 
@@ -114,7 +116,7 @@ static bool disarm(struct world *world, enum fault fault, uint64_t k)
     struct virtual_disk_stats stats;
     bool has_crashed;
 
-    starved = NULL;
+    starved = nullptr;
     world_isolate(world, 0);
     if (fault == MEMORY) {
         assert_int_equal(gossip_run(world_gossip(world, 0)), GOSSIP_OK);
@@ -145,7 +147,7 @@ static bool try_pruning(struct story *story, enum fault fault, uint64_t k)
     story_puts(world, 0, "old");
     assert_int_equal(prune(world, 0, 0), GOSSIP_KEPT_NOTHING);
     for (unsigned i = 0; i < 3; i++) {
-        struct gossip_publication put = story_put_of("new", NULL);
+        struct gossip_publication put = story_put_of("new", nullptr);
 
         put.key = (const char *[]){STORY_KEY, "second", "third"}[i];
         assert_true(world_publish_with(world, 0, &put));
@@ -174,7 +176,7 @@ static bool has_ended(struct world *world)
     const struct gossip *gossip = world_gossip(world, 0);
     struct gossip_floor floor = {.size = sizeof(floor)};
 
-    return gossip == NULL || gossip->read_only ||
+    return gossip == nullptr || gossip->read_only ||
            (gossip_floor(gossip, &floor) == GOSSIP_OK && floor.gap == GOSSIP_GAP_UNSAVED) ||
            (gossip == starved && allocations_left == 0) ||
            (gossip->node->floor.marks.taken > 0 && !gossip->node->floor.marks.has_leftovers);
@@ -220,7 +222,7 @@ static void try_all(struct story *story, bool (*attempt)(struct story *, enum fa
         if ((fault == MEMORY) != (story->store == WORLD_MEMORY))
             continue;
         while (attempt(story, fault, k))
-            k += fault == SYNC || getenv("GOSSIP_CRASH_ALL") != NULL ? 1 : step;
+            k += fault == SYNC || getenv("GOSSIP_CRASH_ALL") != nullptr ? 1 : step;
         assert_true(k > 1);
     }
 }

@@ -20,7 +20,9 @@
 #include "gossip/values.h"
 #include "tests/support/story_values.h"
 
-enum { ABSENT = 10 * STORY_MINUTE_MS, EVENTS = 300, REPORT_MAX = 4096 };
+constexpr int ABSENT = 10 * STORY_MINUTE_MS;
+constexpr int EVENTS = 300;
+constexpr int REPORT_MAX = 4096;
 
 static struct world *begin(struct story *story, unsigned nodes)
 {
@@ -76,8 +78,8 @@ static void is_faulty(struct gossip *gossip, const char *fault)
 {
     char report[REPORT_MAX] = "";
 
-    assert_int_equal(gossip_verify(gossip, note_line, report, NULL), GOSSIP_ERR_DAMAGED);
-    if (strstr(report, fault) == NULL)
+    assert_int_equal(gossip_verify(gossip, note_line, report, nullptr), GOSSIP_ERR_DAMAGED);
+    if (strstr(report, fault) == nullptr)
         fail_msg("no '%s' in: %s", fault, report);
 }
 
@@ -124,8 +126,8 @@ static void compare_logs(struct gossip *gossip, struct unpruned *unpruned, uint6
     uint64_t shown = 0;
 
     assert_int_equal(gossip_log_open(gossip, GOSSIP_LOG_EVENTS, &log), GOSSIP_OK);
-    assert_int_equal(
-        log_tail_open(gossip, GOSSIP_LOG_EVENTS, &(struct log_tail_bounds){0}, &newest), GOSSIP_OK);
+    assert_int_equal(log_tail_open(gossip, GOSSIP_LOG_EVENTS, &(struct log_tail_bounds){}, &newest),
+                     GOSSIP_OK);
     for (size_t i = 0; i < EVENTS; i++) {
         if (!is_pruned(gossip, dot_at(gossip, unpruned->gossip, unpruned->dots[EVENTS - 1 - i]))) {
             assert_int_equal(log_tail_next(newest, &event), 1);
@@ -179,7 +181,7 @@ static void compare_cursors(struct gossip *gossip, struct gossip *unpruned)
 
 static void put(struct world *world, unsigned node, unsigned number)
 {
-    struct gossip_publication publication = story_put_of("value", NULL);
+    struct gossip_publication publication = story_put_of("value", nullptr);
     char key[16];
 
     snprintf(key, sizeof(key), "k%u", number);
@@ -240,7 +242,7 @@ static unsigned alarms(struct gossip *gossip)
 /* seq 0: there is no event. */
 static void pops(struct gossip *gossip, uint64_t seq, unsigned alarm_count)
 {
-    struct gossip_event event = {0};
+    struct gossip_event event = {};
 
     assert_int_equal(gossip_event_pop(gossip, &event), seq > 0);
     assert_int_equal(event.dot.seq, seq);
@@ -305,7 +307,7 @@ STORY(litter, .seeds = 1)
 {
     struct world *world = begin(story, 3);
     struct gossip *gossip = world_gossip(world, 2);
-    struct gossip_publication once = story_put_of("V", NULL);
+    struct gossip_publication once = story_put_of("V", nullptr);
 
     once.once = "job";
     once.once_size = 3;
@@ -385,7 +387,7 @@ STORY(cut_below_floor, .seeds = 1)
     assert_string_equal(story_log(world, 0), "");
     assert_int_equal(gossip_log_open(gossip, GOSSIP_LOG_CONTESTED, &log), GOSSIP_OK);
     assert_int_equal(
-        log_tail_open(gossip, GOSSIP_LOG_CONTESTED, &(struct log_tail_bounds){0}, &newest),
+        log_tail_open(gossip, GOSSIP_LOG_CONTESTED, &(struct log_tail_bounds){}, &newest),
         GOSSIP_OK);
     for (int left = 1; left >= 0; left--) {
         assert_int_equal(gossip_log_next(log, &event), left);
@@ -429,11 +431,11 @@ static void damage_entry(struct gossip *gossip, uint32_t space, size_t spared, s
             continue;
         copy.value[i] ^= 8;
         assert_int_equal(table->ops->save(table, &copy.entry, 1), GOSSIP_OK);
-        if (gossip_verify(gossip, NULL, NULL, NULL) != GOSSIP_ERR_DAMAGED)
+        if (gossip_verify(gossip, nullptr, nullptr, nullptr) != GOSSIP_ERR_DAMAGED)
             fail_msg("byte %zu in space %u", i, space);
         copy.value[i] ^= 8;
     }
-    removal = (struct gossip_entry){space, copy.key, copy.entry.key_size, NULL, 0};
+    removal = (struct gossip_entry){space, copy.key, copy.entry.key_size, nullptr, 0};
     assert_int_equal(table->ops->save(table, &removal, 1), GOSSIP_OK);
     is_faulty(gossip, if_missing);
     assert_int_equal(table->ops->save(table, &copy.entry, 1), GOSSIP_OK);

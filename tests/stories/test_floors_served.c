@@ -11,7 +11,7 @@
 #include "gossip/library/service.h"
 #include "tests/support/evil.h"
 
-enum { NODES = 4 };
+constexpr int NODES = 4;
 
 static void publish(struct world *world, unsigned node, size_t size)
 {

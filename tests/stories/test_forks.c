@@ -21,7 +21,7 @@
 #include "gossip/format/proof.h"
 #include "gossip/library/service.h"
 
-enum { NODES = 4 };
+constexpr int NODES = 4;
 
 struct stage {
     struct world *world;
@@ -77,7 +77,7 @@ static void branch_off(struct evil_author *branch, const struct evil_author *tru
 static void grow(struct evil_author *author, unsigned count, const char *text)
 {
     for (unsigned i = 0; i < count; i++)
-        evil_publish(author, NULL, 0, text);
+        evil_publish(author, nullptr, 0, text);
 }
 
 /* Tells node the events first..last in runs that no required seal cuts. */
@@ -89,7 +89,7 @@ static void push(struct stage *stage, unsigned node, const struct evil_author *a
 
         if (end > last)
             end = last;
-        evil_push(stage->evil, node, author, first, end, NULL);
+        evil_push(stage->evil, node, author, first, end, nullptr);
         first = end + 1;
     }
 }
@@ -99,7 +99,7 @@ static const struct author *author_at(struct stage *stage, unsigned node, const 
     const struct authors *authors = &inside(stage, node)->authors;
     uint32_t number = authors_find(authors, id);
 
-    return number == NO_AUTHOR ? NULL : authors->items[number];
+    return number == NO_AUTHOR ? nullptr : authors->items[number];
 }
 
 static bool in_step(struct world *world)
@@ -135,7 +135,7 @@ static int read_bytes_of(void *context, void *buffer, size_t size)
 static void export_all(struct gossip *gossip, struct bytes *ret_bytes)
 {
     struct gossip_export *archive;
-    struct bytes bytes = {0};
+    struct bytes bytes = {};
     const uint8_t *part;
     size_t size;
     int result;
@@ -193,7 +193,7 @@ static void check_archive(struct stage *stage, unsigned number)
     }
     assert_int_equal(archive.events, events);
     assert_int_equal(imported.events, events);
-    assert_int_equal(gossip_verify(gossip, NULL, NULL, &events), GOSSIP_OK);
+    assert_int_equal(gossip_verify(gossip, nullptr, nullptr, &events), GOSSIP_OK);
     gossip_destroy(gossip);
     store->ops->close(store);
     free(bytes.data);
@@ -222,7 +222,7 @@ static int save_until(struct gossip_store *store, const struct gossip_record *re
 
 static struct gossip *open_again(struct stage *stage, unsigned number, struct gossip_store *store)
 {
-    struct gossip *gossip = NULL;
+    struct gossip *gossip = nullptr;
     int error =
         gossip_create(&(struct gossip_options){.size = sizeof(struct gossip_options),
                                                .store = store,
@@ -260,7 +260,8 @@ static void check_recovery_of(struct stage *stage, unsigned number, struct gossi
 
     assert_int_equal(gossip_memory_open(&store), GOSSIP_OK);
     gossip = open_again(stage, number, store);
-    assert_int_equal(gossip_recover(gossip, show_store, old, NULL, NULL, &recovered), GOSSIP_OK);
+    assert_int_equal(gossip_recover(gossip, show_store, old, nullptr, nullptr, &recovered),
+                     GOSSIP_OK);
     from = open_again(stage, number, old);
     check_holds_all(from, gossip);
     gossip_destroy(from);
@@ -286,22 +287,22 @@ static bool check_recovery_after(struct stage *stage, unsigned number, unsigned 
     saves_left = saves;
     gossip = open_again(stage, number, store);
     was_cut_off =
-        gossip == NULL || gossip_recover(gossip, show_store, world_store(stage->world, number),
-                                         NULL, NULL, &recovered) != GOSSIP_OK;
+        gossip == nullptr || gossip_recover(gossip, show_store, world_store(stage->world, number),
+                                            nullptr, nullptr, &recovered) != GOSSIP_OK;
     gossip_destroy(gossip);
     assert_true(!was_cut_off || saves_left == 0);
     saves_left = UINT32_MAX;
     if (was_cut_off) {
         check_recovery_of(stage, number, store);
         gossip = open_again(stage, number, store);
-        assert_int_equal(gossip_recover(gossip, show_store, world_store(stage->world, number), NULL,
-                                        NULL, &recovered),
+        assert_int_equal(gossip_recover(gossip, show_store, world_store(stage->world, number),
+                                        nullptr, nullptr, &recovered),
                          GOSSIP_OK);
         gossip_destroy(gossip);
     }
     gossip = open_again(stage, number, store);
     check_holds_all(world_gossip(stage->world, number), gossip);
-    assert_int_equal(gossip_verify(gossip, NULL, NULL, NULL), GOSSIP_OK);
+    assert_int_equal(gossip_verify(gossip, nullptr, nullptr, nullptr), GOSSIP_OK);
     gossip_destroy(gossip);
     store->ops = whole_ops;
     store->ops->close(store);
@@ -334,7 +335,7 @@ static void check_cut(struct stage *stage, const uint8_t *id, uint64_t cut)
         assert_int_equal(
             gossip_vclock_get(gossip_clock(world_gossip(stage->world, i)), author->stored.number),
             cut - 1);
-        assert_int_equal(gossip_verify(world_gossip(stage->world, i), NULL, NULL, &events),
+        assert_int_equal(gossip_verify(world_gossip(stage->world, i), nullptr, nullptr, &events),
                          GOSSIP_OK);
         for (unsigned j = 0; j < NODES; j++) {
             if (stage->published[j] > 0)
@@ -354,7 +355,7 @@ static uint64_t at_node(struct stage *stage, unsigned node, const uint8_t *id)
 {
     const struct author *author = author_at(stage, node, id);
 
-    return author == NULL ? 0 : author->stored.have;
+    return author == nullptr ? 0 : author->stored.have;
 }
 
 /* A fork at seq: each side gets one branch while they are apart, writes events that saw it, and
@@ -637,7 +638,7 @@ static void evict(struct stage *stage, unsigned node, const struct eviction_last
     struct eviction eviction;
 
     eviction_make(gossip_crypto_sodium(),
-                  &(struct signer){evil->cluster, NULL, world_cluster(stage->world)->secret},
+                  &(struct signer){evil->cluster, nullptr, world_cluster(stage->world)->secret},
                   evil->key, last, count, &eviction);
     /* Not by way of the member: once a node knows, it takes nothing from it. */
     block.record = (struct wire_bytes){eviction.bytes, eviction.size};
@@ -794,8 +795,8 @@ static void recovery_without_proof(void **state)
 
     assert_int_equal(gossip_memory_open(&store), GOSSIP_OK);
     gossip = open_again(stage, 0, store);
-    assert_int_equal(gossip_recover(gossip, show_without_meta, world_store(stage->world, 0), NULL,
-                                    NULL, &recovered),
+    assert_int_equal(gossip_recover(gossip, show_without_meta, world_store(stage->world, 0),
+                                    nullptr, nullptr, &recovered),
                      GOSSIP_OK);
     number = authors_find(&gossip->node->authors, trunk.id);
     assert_int_not_equal(number, NO_AUTHOR);
@@ -890,7 +891,7 @@ static void own_event_is_followed(struct stage *stage, bool is_ahead)
         store->ops->read(store, inside(stage, 0)->self, 1, own->tail.seq, copy_event, &copy),
         GOSSIP_OK);
     assert_int_equal(copy.count, own->tail.seq);
-    evil_publish(&copy, NULL, 0, "theirs");
+    evil_publish(&copy, nullptr, 0, "theirs");
     push(stage, 0, &copy, copy.count, copy.count);
     world_run(world, 100);
     assert_int_equal(world_state(world, 0), WORLD_UP);
@@ -936,5 +937,5 @@ int main(int argc, char **argv)
 
     if (argc > 1)
         cmocka_set_test_filter(argv[1]); /* One story: its name, with * and ?. */
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -13,7 +13,8 @@
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
 
-enum { NODES = 4, LAST = NODES - 1 };
+constexpr int NODES = 4;
+constexpr int LAST = NODES - 1;
 
 static struct gossip_health health_at(struct world *world, unsigned node, size_t index)
 {
@@ -100,7 +101,7 @@ STORY(budget_is_told, .seeds = 2)
 {
     struct world *world = story_begin_with(
         story, 2, &(struct world_options){.budgets = {[GOSSIP_BUDGET_EVENTS] = 20}});
-    unsigned told[2] = {0};
+    unsigned told[2] = {};
 
     story_meet(world);
     be_busy(world, 1, STORY_MINUTE_MS);

@@ -19,7 +19,8 @@
 #include "gossip/library/service.h"
 #include "gossip/base/splitmix.h"
 
-enum { NODES = 3, MANY = GOSSIP_CONTEXT_ENTRIES_MAX };
+constexpr int NODES = 3;
+constexpr int MANY = GOSSIP_CONTEXT_ENTRIES_MAX;
 
 struct stage {
     struct world *world;
@@ -49,13 +50,12 @@ static uint64_t counted(struct stage *stage, unsigned node, enum gossip_verdict 
 }
 
 /* The world deals with notices as it runs a node, and tells of them. */
-static void note(void *context, uint64_t time_ms, const char *line)
+static void note(void *context, uint64_t, const char *line)
 {
     struct stage *stage = context;
     unsigned number;
     char name[32];
 
-    (void)time_ms;
     if (sscanf(line, "n%u notices: %31s", &number, name) != 2)
         return;
     for (enum gossip_notice_kind kind = 0; kind <= GOSSIP_NOTICE_BUDGET; kind++) {
@@ -122,9 +122,8 @@ static bool has_all(struct stage *stage)
     return true;
 }
 
-static void print_fault(void *context, const char *line)
+static void print_fault(void *, const char *line)
 {
-    (void)context;
     printf("verify: %s\n", line);
 }
 
@@ -145,8 +144,8 @@ static void check_honest(struct stage *stage)
     for (unsigned i = 0; i < NODES; i++) {
         struct gossip_stats stats = stats_of(stage, i);
 
-        assert_int_equal(gossip_verify(world_gossip(stage->world, i), print_fault, NULL, NULL),
-                         GOSSIP_OK);
+        assert_int_equal(
+            gossip_verify(world_gossip(stage->world, i), print_fault, nullptr, nullptr), GOSSIP_OK);
         assert_true(stats.held_events <= GOSSIP_PENDING_EVENTS);
         assert_true(stats.held_bytes <= GOSSIP_PENDING_BYTES);
         assert_true(stats.runs_held <= GOSSIP_RUNS_HELD);
@@ -194,10 +193,10 @@ static void good_events_are_taken(void **state)
 
     evil_author_start(&author, stage->evil, 1);
     for (unsigned i = 0; i < 130; i++)
-        evil_publish(&author, NULL, 0, "good");
-    evil_push(stage->evil, 0, &author, 1, 64, NULL);
-    evil_push(stage->evil, 0, &author, 65, 128, NULL);
-    evil_push(stage->evil, 0, &author, 129, 130, NULL);
+        evil_publish(&author, nullptr, 0, "good");
+    evil_push(stage->evil, 0, &author, 1, 64, nullptr);
+    evil_push(stage->evil, 0, &author, 65, 128, nullptr);
+    evil_push(stage->evil, 0, &author, 129, 130, nullptr);
     assert_int_equal(have(stage, 0, author.id), 130);
     check_honest(stage);
     assert_int_equal(have(stage, 2, author.id), 130);
@@ -251,7 +250,7 @@ static void bad_frames_are_refused(void **state)
 
         evil_author_start(&author, stage->evil, 100 + i);
         evil_publish(&author, cases[i].entries, cases[i].count, cases[i].what);
-        refused_everywhere(stage, &author, NULL, GOSSIP_DATAGRAM_MALFORMED);
+        refused_everywhere(stage, &author, nullptr, GOSSIP_DATAGRAM_MALFORMED);
         evil_author_clear(&author);
     }
     for (unsigned i = 0; i < 5; i++) {
@@ -260,16 +259,16 @@ static void bad_frames_are_refused(void **state)
 
         evil_author_start(&author, stage->evil, 200 + i);
         if (i == 0)
-            write_raw(&author, 0, 0, 0, NULL, 0);
+            write_raw(&author, 0, 0, 0, nullptr, 0);
         if (i == 1)
-            write_raw(&author, UINT64_C(1) << 32, 0, 0, NULL, 0);
+            write_raw(&author, UINT64_C(1) << 32, 0, 0, nullptr, 0);
         if (i == 2)
             write_raw(&author, 1, 0, 3, ids[0], sizeof(ids[0])); /* Cut off. */
         if (i == 3)
-            write_raw(&author, 1, UINT64_MAX, 0, NULL, 0);
+            write_raw(&author, 1, UINT64_MAX, 0, nullptr, 0);
         if (i == 4)
             write_raw(&author, 1, 1, 0, longer, sizeof(longer)); /* Not the shortest varint. */
-        refused_everywhere(stage, &author, NULL, GOSSIP_DATAGRAM_MALFORMED);
+        refused_everywhere(stage, &author, nullptr, GOSSIP_DATAGRAM_MALFORMED);
         evil_author_clear(&author);
     }
     evil_honest_id(stage->world, 0, honest);
@@ -300,17 +299,17 @@ static void bad_contexts_are_refused(void **state)
             wrong = (struct evil_entry){.gap = UINT32_MAX, .seq = 1};
         evil_publish(&author, &first, 1, "fine");
         evil_publish(&author, &wrong, 1, "wrong"); /* Of 0: an id mentioned before. */
-        evil_publish(&author, NULL, 0, "after");
+        evil_publish(&author, nullptr, 0, "after");
         for (unsigned j = 0; j < NODES; j++) {
             uint64_t before = counted(stage, j, GOSSIP_DATAGRAM_REFUSED);
 
-            evil_push(stage->evil, j, &author, 1, 3, NULL);
+            evil_push(stage->evil, j, &author, 1, 3, nullptr);
             assert_int_equal(have(stage, j, author.id), 1);
             assert_true(counted(stage, j, GOSSIP_DATAGRAM_REFUSED) > before);
             assert_true(has_notice(stage, j, GOSSIP_NOTICE_REFUSED));
             assert_int_equal(stats_of(stage, j).held_events, 0);
             /* And told again it is no better. */
-            evil_push(stage->evil, j, &author, 2, 3, NULL);
+            evil_push(stage->evil, j, &author, 2, 3, nullptr);
             assert_int_equal(have(stage, j, author.id), 1);
         }
         evil_author_clear(&author);
@@ -332,7 +331,7 @@ static void runs_that_lie(void **state)
     evil_honest_id(stage->world, 0, honest);
     evil_author_start(&author, stage->evil, 1);
     for (unsigned i = 0; i < 70; i++)
-        evil_publish(&author, NULL, 0, "e");
+        evil_publish(&author, nullptr, 0, "e");
     seal_sign(gossip_crypto_sodium(), author.events[1].chain.hash,
               evil_identity(stage->evil)->secret, other);
 
@@ -384,7 +383,7 @@ static void runs_that_lie(void **state)
     for (unsigned i = 0; i < NODES; i++) {
         uint64_t malformed = counted(stage, i, GOSSIP_DATAGRAM_MALFORMED);
 
-        evil_push(stage->evil, i, &author, 1, 70, NULL);
+        evil_push(stage->evil, i, &author, 1, 70, nullptr);
         assert_true(counted(stage, i, GOSSIP_DATAGRAM_MALFORMED) > malformed);
         assert_int_equal(have(stage, i, author.id), 0);
     }
@@ -401,8 +400,8 @@ static void runs_that_lie(void **state)
     for (unsigned i = 0; i < NODES; i++) {
         evil_push(stage->evil, i, &author, 1, 64, &(struct evil_lies){.size = 5000, .part = 100});
         evil_push(stage->accomplice, i, &author, 1, 64, &(struct evil_lies){.size = 300});
-        evil_push(stage->evil, i, &author, 1, 64, NULL);
-        evil_push(stage->evil, i, &author, 1, 64, NULL);
+        evil_push(stage->evil, i, &author, 1, 64, nullptr);
+        evil_push(stage->evil, i, &author, 1, 64, nullptr);
         assert_int_equal(have(stage, i, author.id), 64);
     }
     /* A previous hash that is not ours. */
@@ -427,13 +426,13 @@ static void seqs_out_of_range(void **state)
                  {1, UINT64_MAX}};
 
     evil_author_start(&author, stage->evil, 1);
-    evil_publish(&author, NULL, 0, "e");
+    evil_publish(&author, nullptr, 0, "e");
     for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
         uint8_t message[GOSSIP_PLAIN_MAX];
         struct writer writer = {message, sizeof(message), 0, false};
         uint8_t part[512];
         struct writer inner = {part, sizeof(part), 0, false};
-        uint8_t zeros[64] = {0};
+        uint8_t zeros[64] = {};
         uint64_t before = counted(stage, 0, GOSSIP_DATAGRAM_MALFORMED);
 
         write_varint(&inner, 1 << 3 | 2);
@@ -475,9 +474,9 @@ static void unknown_authors_stall_only_their_own(void **state)
 
     evil_author_start(&author, stage->evil, 1);
     evil_publish(&author, &entry, 1, "never");
-    evil_publish(&author, NULL, 0, "nor this");
+    evil_publish(&author, nullptr, 0, "nor this");
     for (unsigned i = 0; i < NODES; i++) {
-        evil_push(stage->evil, i, &author, 1, 2, NULL);
+        evil_push(stage->evil, i, &author, 1, 2, nullptr);
         assert_int_equal(stats_of(stage, i).held_events, 2);
         assert_int_equal(gossip_held(world_gossip(stage->world, i), held, 8), 1);
         assert_memory_equal(held[0].waits_id, nobody, GOSSIP_ID_SIZE);
@@ -503,8 +502,8 @@ static void circles_are_held(void **state)
     entry.id = one.id;
     evil_publish(&two, &entry, 1, "after the other");
     for (unsigned i = 0; i < NODES; i++) {
-        evil_push(stage->evil, i, &one, 1, 1, NULL);
-        evil_push(stage->accomplice, i, &two, 1, 1, NULL);
+        evil_push(stage->evil, i, &one, 1, 1, nullptr);
+        evil_push(stage->accomplice, i, &two, 1, 1, nullptr);
         assert_int_equal(stats_of(stage, i).held_events, 2);
     }
     check_honest(stage);
@@ -529,13 +528,13 @@ static void many_entries(void **state)
     }
     evil_author_start(&author, stage->evil, 1);
     evil_publish(&author, entries, MANY + 1, "one too many");
-    evil_push(stage->evil, 0, &author, 1, 1, NULL);
+    evil_push(stage->evil, 0, &author, 1, 1, nullptr);
     assert_int_equal(counted(stage, 0, GOSSIP_DATAGRAM_MALFORMED), 1);
     assert_int_equal(stats_of(stage, 0).held_events, 0);
     evil_author_clear(&author);
     evil_author_start(&author, stage->evil, 2);
     evil_publish(&author, entries, MANY, "just so many");
-    evil_push(stage->evil, 0, &author, 1, 1, NULL);
+    evil_push(stage->evil, 0, &author, 1, 1, nullptr);
     assert_int_equal(stats_of(stage, 0).held_events, 1);
     check_honest(stage);
     evil_author_clear(&author);
@@ -560,9 +559,9 @@ static void held_back_flood(void **state)
     evil_author_start(&large, stage->evil, 2);
     evil_publish(&author, &entry, 1, "never");
     while (author.count < GOSSIP_PENDING_EVENTS + 640)
-        evil_publish(&author, NULL, 0, "e");
+        evil_publish(&author, nullptr, 0, "e");
     for (uint64_t first = 1; first <= author.count; first += 64) {
-        evil_push(stage->evil, 0, &author, first, first + 63, NULL);
+        evil_push(stage->evil, 0, &author, first, first + 63, nullptr);
         assert_true(stats_of(stage, 0).held_events <= GOSSIP_PENDING_EVENTS);
     }
     assert_int_equal(stats_of(stage, 0).held_events, GOSSIP_PENDING_EVENTS);
@@ -573,9 +572,9 @@ static void held_back_flood(void **state)
 
     evil_publish(&large, &entry, 1, "never");
     while (large.count < 20)
-        evil_publish(&large, NULL, 0, text);
+        evil_publish(&large, nullptr, 0, text);
     for (uint64_t seq = 1; seq <= large.count; seq++) {
-        evil_push(stage->accomplice, 0, &large, seq, seq, NULL);
+        evil_push(stage->accomplice, 0, &large, seq, seq, nullptr);
         assert_true(stats_of(stage, 0).held_bytes <= GOSSIP_PENDING_BYTES);
     }
     assert_true(stats_of(stage, 0).dropped > 0);
@@ -598,7 +597,7 @@ static void parts_flood(void **state)
     memset(text, 'x', 200000);
     text[200000] = '\0';
     evil_author_start(&author, stage->evil, 1);
-    evil_publish(&author, NULL, 0, text);
+    evil_publish(&author, nullptr, 0, text);
     text[60000] = '\0';
     for (unsigned round = 0; round < 20; round++) {
         if (round == 3)
@@ -640,7 +639,7 @@ static void poisoned_runs(void **state)
     memset(text, 'x', 3000);
     text[3000] = '\0';
     evil_author_start(&author, stage->evil, 1);
-    evil_publish(&author, NULL, 0, text);
+    evil_publish(&author, nullptr, 0, text);
     evil_honest_id(stage->world, 0, honest);
     for (uint64_t seq = 1; seq <= 3; seq++) {
         /* A body of as many bytes as the true one will have, and of others. */
@@ -691,10 +690,10 @@ static void digests_that_lie(void **state)
 
         for (unsigned i = 0; i < NODES; i++) {
             exchange[1] = (uint8_t)round;
-            evil_digest(stage->evil, i, exchange, 1, NULL, 0, NULL);
-            evil_digest(stage->evil, i, exchange, 3, id, claim, NULL);
-            evil_digest(stage->evil, i, exchange, 2, id, claim, NULL); /* To nothing asked. */
-            assert_true(evil_claim(stage->evil, i, id, claim, NULL) < 10);
+            evil_digest(stage->evil, i, exchange, 1, nullptr, 0, nullptr);
+            evil_digest(stage->evil, i, exchange, 3, id, claim, nullptr);
+            evil_digest(stage->evil, i, exchange, 2, id, claim, nullptr); /* To nothing asked. */
+            assert_true(evil_claim(stage->evil, i, id, claim, nullptr) < 10);
             assert_int_equal(have(stage, i, honest), 1);
         }
         world_run(stage->world, 500);
@@ -717,11 +716,11 @@ static void lists_that_are_none(void **state)
     uint8_t nobody[GOSSIP_ID_SIZE] = {0xee};
     uint8_t exchange[GOSSIP_NONCE_SIZE] = {1};
 
-    evil_digest(stage->evil, 0, exchange, 1, NULL, 0, NULL);
-    evil_digest(stage->evil, 0, exchange, 3, nobody, GOSSIP_COUNTER_MAX + 1, NULL);
+    evil_digest(stage->evil, 0, exchange, 1, nullptr, 0, nullptr);
+    evil_digest(stage->evil, 0, exchange, 3, nobody, GOSSIP_COUNTER_MAX + 1, nullptr);
     assert_int_equal(counted(stage, 0, GOSSIP_DATAGRAM_MALFORMED), 1);
-    evil_digest(stage->evil, 0, exchange, 1, NULL, 0, NULL);
-    evil_digest(stage->evil, 0, exchange, 3, nobody, 0, NULL);
+    evil_digest(stage->evil, 0, exchange, 1, nullptr, 0, nullptr);
+    evil_digest(stage->evil, 0, exchange, 3, nobody, 0, nullptr);
     assert_int_equal(counted(stage, 0, GOSSIP_DATAGRAM_MALFORMED), 2);
     check_honest(stage);
 }
@@ -737,7 +736,7 @@ static void answers_that_bring_nothing(void **state)
 
     evil_honest_id(stage->world, 0, honest);
     evil_author_start(&author, stage->evil, 1);
-    evil_publish(&author, NULL, 0, "e");
+    evil_publish(&author, nullptr, 0, "e");
     world_cut(stage->world, 0, 2);
     world_cut(stage->world, 2, 0);
     for (unsigned round = 0; round < 300; round++) {
@@ -745,7 +744,7 @@ static void answers_that_bring_nothing(void **state)
 
         if (round == 20)
             stage->published[0] = story_tells(stage->world, 0, "for all");
-        evil_claim(stage->evil, 2, honest, 1, NULL);
+        evil_claim(stage->evil, 2, honest, 1, nullptr);
         while (evil_take(stage->evil, &message)) {
             static struct wire_arena arena;
             struct wire_pull pull;
@@ -918,7 +917,7 @@ static void records_that_are_none(void **state)
     struct gossip_cluster *cluster;
     struct gossip_identity *stranger;
     const uint8_t seed[32] = {1};
-    uint8_t bytes[GOSSIP_RECORD_MAX] = {0};
+    uint8_t bytes[GOSSIP_RECORD_MAX] = {};
     size_t count = inside(stage, 0)->records.count;
 
     assert_int_equal(cluster_make(crypto, seed, seed, &cluster), GOSSIP_OK);
@@ -966,8 +965,8 @@ static void addresses_without_end(void **state)
     struct gossip_stats after;
 
     for (unsigned round = 0; round < 100; round++) {
-        struct wire_addresses addresses = {0};
-        uint8_t entries[30 * (GOSSIP_ID_SIZE + ADDRESS_SIZE)] = {0};
+        struct wire_addresses addresses = {};
+        uint8_t entries[30 * (GOSSIP_ID_SIZE + ADDRESS_SIZE)] = {};
         uint8_t message[GOSSIP_PLAIN_MAX];
 
         for (unsigned i = 0; i < 30; i++) {
@@ -1012,7 +1011,7 @@ static void addresses_without_end(void **state)
  * there is to say, draws none and leaves nothing to the member. */
 static void relay_nonsense(void **state)
 {
-    enum { ASKED = 50 };
+    constexpr int ASKED = 50;
     struct stage *stage = *state;
     const uint8_t field[2] = {8, 1};
     struct gossip_stats before = stats_of(stage, 0);
@@ -1048,8 +1047,8 @@ static void trees_of_lies(void **state)
 
     for (unsigned i = 0; i < 100; i++) { /* More than a list shows. */
         evil_author_start(&author, stage->evil, 500 + i);
-        evil_publish(&author, NULL, 0, "one of many");
-        evil_push(stage->evil, 0, &author, 1, 1, NULL);
+        evil_publish(&author, nullptr, 0, "one of many");
+        evil_push(stage->evil, 0, &author, 1, 1, nullptr);
         evil_author_clear(&author);
     }
     world_run(stage->world, 30000);
@@ -1166,7 +1165,7 @@ static void spread_nonsense(void **state)
     world_run(stage->world, 10000);
     sent = stats_of(stage, 0).datagrams_sent;
     for (unsigned i = 0; i < 1000; i++) {
-        struct wire_spread spread = {0};
+        struct wire_spread spread = {};
 
         for (size_t j = 0; j < sizeof(ids); j++)
             ids[j] = (uint8_t)splitmix_next(&stage->lots);
@@ -1194,8 +1193,8 @@ static void spread_nonsense(void **state)
 
     /* Its own events are passed on, as those of any node that reaches few. */
     evil_author_start(&own, stage->evil, 1);
-    evil_publish(&own, NULL, 0, "mine");
-    evil_push(stage->evil, 0, &own, 1, 1, NULL);
+    evil_publish(&own, nullptr, 0, "mine");
+    evil_push(stage->evil, 0, &own, 1, 1, nullptr);
     world_run(stage->world, 100);
     for (unsigned i = 0; i < NODES; i++)
         assert_int_equal(have(stage, i, own.id), 1);
@@ -1211,7 +1210,7 @@ static unsigned speak_of(struct evil *speaker, enum message_kind kind, const str
     const uint8_t *id = evil_identity(member)->node;
     uint8_t entry[GOSSIP_ID_SIZE + ADDRESS_SIZE];
     uint8_t message[GOSSIP_PLAIN_MAX];
-    struct wire_addresses addresses = {0};
+    struct wire_addresses addresses = {};
     struct evil_message answer;
     unsigned answers = 0;
 
@@ -1278,7 +1277,7 @@ static void hellos_in_anothers_name(void **state)
     uint64_t sent = stats_of(stage, 0).datagrams_sent;
 
     memcpy(mask.secret, evil->secret, sizeof(mask.secret));
-    greeting_write(gossip_crypto_sodium(), &mask, DATAGRAM_HELLO, &hello, NULL, data);
+    greeting_write(gossip_crypto_sodium(), &mask, DATAGRAM_HELLO, &hello, nullptr, data);
     for (unsigned i = 0; i < 1000; i++) {
         story_inject(stage->world, 0, &from, data, sizeof(data));
         assert_int_equal(counted(stage, 0, GOSSIP_DATAGRAM_FORGED) +
@@ -1303,8 +1302,8 @@ static void counters_at_their_ends(void **state)
         uint8_t exchange[GOSSIP_NONCE_SIZE] = {9, (uint8_t)i};
 
         evil_join_as(stage->evil, 0, counters[i]);
-        evil_digest(stage->evil, 0, exchange, 1, NULL, 0, NULL);
-        evil_digest(stage->evil, 0, exchange, 1, NULL, 0, NULL);
+        evil_digest(stage->evil, 0, exchange, 1, nullptr, 0, nullptr);
+        evil_digest(stage->evil, 0, exchange, 1, nullptr, 0, nullptr);
     }
     check_honest(stage);
 }
@@ -1321,7 +1320,7 @@ static void many_epochs(void **state)
 
         evil_author_start(&author, stage->evil, 5000 + i);
         evil_publish(&author, &entry, 1, "never");
-        evil_push(stage->evil, 1, &author, 1, 1, NULL);
+        evil_push(stage->evil, 1, &author, 1, 1, nullptr);
         evil_author_clear(&author);
         if (i == 500)
             publish(stage, 0);
@@ -1366,5 +1365,5 @@ int main(int argc, char **argv)
 
     if (argc > 1)
         cmocka_set_test_filter(argv[1]); /* One story: its name, with * and ?. */
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

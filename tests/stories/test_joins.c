@@ -9,7 +9,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-enum { NODES = 3 };
+constexpr int NODES = 3;
 
 static void join_all(struct world *world)
 {
@@ -71,24 +71,23 @@ STORY(what_cannot_be_joined, .stores = IN_MEMORY)
 
     assert_int_equal(gossip_join_count(gossip), 1);
     assert_int_equal(gossip_joins_set(gossip, &nowhere, 1), GOSSIP_ERR_INVALID);
-    assert_int_equal(gossip_joins_set(gossip, NULL, 1), GOSSIP_ERR_INVALID);
+    assert_int_equal(gossip_joins_set(gossip, nullptr, 1), GOSSIP_ERR_INVALID);
     assert_int_equal(gossip_join(gossip, 1, &join), GOSSIP_ERR_NOT_FOUND);
     assert_int_equal(gossip_join(gossip, 0, &join), GOSSIP_OK);
     assert_int_equal(join.address.port, world_address(world, 0).port);
-    assert_int_equal(gossip_joins_set(gossip, NULL, 0), GOSSIP_OK);
+    assert_int_equal(gossip_joins_set(gossip, nullptr, 0), GOSSIP_OK);
     assert_int_equal(gossip_join_count(gossip), 0);
     assert_true(world_run_until(world, story_in_step, STORY_MINUTE_MS)); /* They know each other. */
     story_end(story);
 }
 
 /* A node that crashes and starts again many times in a few seconds is heard each time. */
-static void test_many_starts(void **state)
+static void test_many_starts(void **)
 {
     struct world_options options = {.seed = 3, .nodes = 2};
     struct world *world = world_create(&options);
     struct gossip_peer peer;
 
-    (void)state;
     world_run(world, 1000);
     for (unsigned i = 0; i < 60; i++) {
         world_kill(world, 1, VIRTUAL_DAMAGE_NONE);

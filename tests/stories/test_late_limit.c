@@ -17,7 +17,7 @@ static struct gossip_publication put_of(const char *prefix, unsigned number, siz
     return (struct gossip_publication){.size = sizeof(struct gossip_publication),
                                        .key = key,
                                        .deletes = size == 0,
-                                       .data = size == 0 ? NULL : value,
+                                       .data = size == 0 ? nullptr : value,
                                        .data_size = size};
 }
 

@@ -16,7 +16,9 @@
 #include "gossip/renewal.h"
 #include "gossip/retention.h"
 
-enum { NODES = 6, LAST = NODES - 1, LASTING = 5 };
+constexpr int NODES = 6;
+constexpr int LAST = NODES - 1;
+constexpr int LASTING = 5;
 enum layout { STAR, LINE, SITES, LAYOUTS };
 
 static bool are_neighbours(enum layout layout, unsigned a, unsigned b)
@@ -80,7 +82,7 @@ static int count_receipts(struct world *world,
 /* Returns how many members the last node finds silent for so long. */
 static size_t count_silent(struct world *world, uint64_t ms)
 {
-    struct writer keys = {0};
+    struct writer keys = {};
 
     for (unsigned i = 0;
          member_expiry_find_silent(world_gossip(world, LAST), ms, &keys) != GOSSIP_OK; i++) {
@@ -277,7 +279,7 @@ static struct cost cost_after(struct world *world, unsigned guests)
 STORY(guests_go_by_themselves, .stores = IN_MEMORY, .seeds = 1, .is_dear = true)
 {
     const char *asked = getenv("GOSSIP_TEST_GUESTS");
-    unsigned guests = asked != NULL      ? (unsigned)strtoul(asked, NULL, 10)
+    unsigned guests = asked != nullptr   ? (unsigned)strtoul(asked, nullptr, 10)
                       : story_is_short() ? 24
                                          : 100;
     struct world *world = begin_with_guests(story, guests);

@@ -15,20 +15,19 @@ struct called_silent {
     unsigned stopped;
 };
 
-static void count_notices(void *context, uint64_t time_ms, const char *line)
+static void count_notices(void *context, uint64_t, const char *line)
 {
     struct called_silent *called = context;
 
-    (void)time_ms;
-    called->left += strstr(line, "notices: peer-silent n3") != NULL;
-    called->stopped += strstr(line, "notices: peer-silent n4") != NULL;
+    called->left += strstr(line, "notices: peer-silent n3") != nullptr;
+    called->stopped += strstr(line, "notices: peer-silent n4") != nullptr;
 }
 
 /* n3 leaves and stops. n4 only stops, and both other nodes say so. */
 STORY(member_that_has_left_is_not_silent, .seeds = 3)
 {
     struct world *world = story_begin(story, 4);
-    struct called_silent called = {0};
+    struct called_silent called = {};
 
     story_meet(world);
     world_set_narrator(world, count_notices, &called);

@@ -75,10 +75,10 @@ static void certify(struct world *world, unsigned node, const struct write_limit
 STORY(widest_certificate_counts, .seeds = 4)
 {
     struct world *world = begin(story);
-    struct text reason = {0};
+    struct text reason = {};
 
-    assert_int_equal(story_try_put(world, SHOP, "off", NULL), GOSSIP_ERR_PERMISSION);
-    assert_int_equal(story_try_put(world, SHOP, NULL, NULL), GOSSIP_ERR_PERMISSION);
+    assert_int_equal(story_try_put(world, SHOP, "off", nullptr), GOSSIP_ERR_PERMISSION);
+    assert_int_equal(story_try_put(world, SHOP, nullptr, nullptr), GOSSIP_ERR_PERMISSION);
     steal(world, true);
     story_puts(world, SHOP, "off");
     certify(world, SHOP, &(struct write_limit){true, STORY_KEY "/"});
@@ -191,7 +191,7 @@ STORY(restored_office_takes_no_replaced_value, .stores = ON_SQLITE, .seeds = 2)
 STORY(liar_keeps_nobody_unready, .seeds = 1)
 {
     struct world *world = story_begin_with(story, 2, &(struct world_options){.rogue = &rogue_ops});
-    struct text reason = {0};
+    struct text reason = {};
 
     rogue_limit(world, &shop);
     story_meet(world);
@@ -209,7 +209,7 @@ STORY(liar_keeps_nobody_unready, .seeds = 1)
 STORY(mute_member_stops_no_new_cluster, .seeds = 3)
 {
     struct world *world = story_begin_with(story, 1, &(struct world_options){.rogue = &rogue_ops});
-    struct text reason = {0};
+    struct text reason = {};
 
     rogue_limit(world, &shop);
     world_go_wrong(world, &(struct world_wrongs){.kinds = 1U << WRONG_RECEIPTS, .every_ms = 200});
@@ -234,7 +234,7 @@ STORY(mute_member_stops_no_new_cluster, .seeds = 3)
 STORY(claims_stop_no_new_cluster, .seeds = 3)
 {
     struct world *world = story_begin_with(story, 1, &(struct world_options){.rogue = &rogue_ops});
-    struct text reason = {0};
+    struct text reason = {};
 
     rogue_limit(world, &shop);
     world_go_wrong(world, &(struct world_wrongs){.kinds = 1U << WRONG_RECEIPTS | 1U << WRONG_CLAIMS,
@@ -257,7 +257,7 @@ STORY(claims_stop_no_new_cluster, .seeds = 3)
 STORY(mute_peer_keeps_nobody_unready, .seeds = 1)
 {
     struct world *world = story_begin_with(story, 2, &(struct world_options){.rogue = &rogue_ops});
-    struct text reason = {0};
+    struct text reason = {};
 
     story_meet(world);
     world_go_wrong(world, &(struct world_wrongs){.kinds = 1U << WRONG_RECEIPTS, .every_ms = 200});
@@ -277,7 +277,7 @@ STORY(shop_alone_makes_nobody_ready, .seeds = 1)
 {
     struct world *world =
         story_begin_with(story, 3, &(struct world_options){.stopped = true, .unconnected = true});
-    struct text reason = {0};
+    struct text reason = {};
 
     world_limit(world, SHOP, &shop);
     world_introduce(world, SHOP, OFFICE);
@@ -307,7 +307,7 @@ STORY(part_from_a_shop_is_not_the_whole, .seeds = 2)
     static const uint8_t payload[1500];
     struct world *world = story_begin_with(
         story, 4, &(struct world_options){.rate_max = 16000, .stopped = true, .unconnected = true});
-    struct text reason = {0};
+    struct text reason = {};
 
     world_limit(world, SHOP, &shop);
     for (unsigned i = 1; i < 4; i++)
@@ -329,13 +329,12 @@ STORY(part_from_a_shop_is_not_the_whole, .seeds = 2)
     story_end(story);
 }
 
-static void test_what_a_certificate_covers(void **state)
+static void test_what_a_certificate_covers(void **)
 {
     const struct certificate some = {.limit = shop};
     const struct certificate none = {.limit = {true, ""}};
 
-    (void)state;
-    for (struct frame frame = {0}; frame.kind < 7; frame.kind++) {
+    for (struct frame frame = {}; frame.kind < 7; frame.kind++) {
         assert_int_equal(coverage_by(&some, &frame), frame.kind >= 1 && frame.kind <= 4);
         assert_int_equal(coverage_by(&none, &frame), frame.kind >= 2 && frame.kind <= 4);
     }
@@ -343,7 +342,7 @@ static void test_what_a_certificate_covers(void **state)
     assert_false(limit_allows(&shop, "shop/", 4));
 }
 
-static void test_certificates_that_no_node_reads(void **state)
+static void test_certificates_that_no_node_reads(void **)
 {
     static const uint8_t key[GOSSIP_KEY_SIZE];
     static const struct {
@@ -360,7 +359,6 @@ static void test_certificates_that_no_node_reads(void **state)
         {"123456789/123456789/123456789/123456789/12345/", 46, 0, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct wire_certificate message = {
             .key = key,
@@ -370,7 +368,7 @@ static void test_certificates_that_no_node_reads(void **state)
             .prefix = {(const uint8_t *)cases[i].prefix, cases[i].size}};
         uint8_t bytes[CERTIFICATE_MAX] = {GOSSIP_SIGNED_CERTIFICATE};
         size_t size = 1 + wire_encode_certificate(&message, bytes + 1, sizeof(bytes) - 1);
-        struct certificate read = {0};
+        struct certificate read = {};
 
         assert_int_equal(
             certificate_read(gossip_crypto_sodium(), bytes, size + GOSSIP_SIGNATURE_SIZE, &read),
@@ -379,26 +377,25 @@ static void test_certificates_that_no_node_reads(void **state)
     }
 }
 
-static void test_former_seed_gives_a_thief_no_more(void **state)
+static void test_former_seed_gives_a_thief_no_more(void **)
 {
     static const struct {
         struct write_limit limits[2]; /* Of the old key and of the new one. */
         uint8_t rights[2];
         bool is_kept;
     } cases[] = {
-        {{{0}, {0}}, {0, GOSSIP_RIGHT_ADMIT}, true},
-        {{{0}, {0}}, {GOSSIP_RIGHT_ADMIT, 0}, false},
-        {{{0}, {0}}, {GOSSIP_RIGHT_EVICT, GOSSIP_RIGHT_EVICT | RIGHT_ONLY_EXPIRING}, false},
-        {{{0}, {0}}, {GOSSIP_RIGHT_EVICT | RIGHT_ONLY_EXPIRING, GOSSIP_RIGHT_EVICT}, true},
+        {{{}, {}}, {0, GOSSIP_RIGHT_ADMIT}, true},
+        {{{}, {}}, {GOSSIP_RIGHT_ADMIT, 0}, false},
+        {{{}, {}}, {GOSSIP_RIGHT_EVICT, GOSSIP_RIGHT_EVICT | RIGHT_ONLY_EXPIRING}, false},
+        {{{}, {}}, {GOSSIP_RIGHT_EVICT | RIGHT_ONLY_EXPIRING, GOSSIP_RIGHT_EVICT}, true},
 
-        {{{true, "a/"}, {true, "a/"}}, {0}, true},
-        {{{true, "a/"}, {0}}, {0}, true},
-        {{{true, "a/"}, {true, "b/"}}, {0}, false},
-        {{{0}, {true, ""}}, {0}, false},
+        {{{true, "a/"}, {true, "a/"}}, {}, true},
+        {{{true, "a/"}, {}}, {}, true},
+        {{{true, "a/"}, {true, "b/"}}, {}, false},
+        {{{}, {true, ""}}, {}, false},
     };
     struct gossip_cluster *cluster;
 
-    (void)state;
     assert_int_equal(gossip_cluster_create(gossip_system_time(), &cluster), GOSSIP_OK);
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         char text[GOSSIP_IDENTITY_TEXT_MAX];
@@ -412,8 +409,9 @@ static void test_former_seed_gives_a_thief_no_more(void **state)
         }
         identity_succeed(keys[1], keys[0]);
         gossip_identity_to_text(keys[1], text);
-        assert_int_equal(gossip_identity_from_text(text, strlen(text), &keys[2], NULL), GOSSIP_OK);
-        assert_int_equal(identity_seed_of(keys[2], keys[0]->key) != NULL, cases[i].is_kept);
+        assert_int_equal(gossip_identity_from_text(text, strlen(text), &keys[2], nullptr),
+                         GOSSIP_OK);
+        assert_int_equal(identity_seed_of(keys[2], keys[0]->key) != nullptr, cases[i].is_kept);
         assert_int_equal(keys[2]->previous_count, 1);
         for (size_t j = 0; j < 3; j++)
             gossip_identity_destroy(keys[j]);
@@ -422,7 +420,7 @@ static void test_former_seed_gives_a_thief_no_more(void **state)
 }
 
 /* With a renewed issuer, and the greatest counters. */
-static void test_longest_certificate_fits(void **state)
+static void test_longest_certificate_fits(void **)
 {
     static const char name[] = "123456789_123456789_123456789_12";
     static const uint8_t zeros[GOSSIP_SEED_SIZE];
@@ -439,7 +437,6 @@ static void test_longest_certificate_fits(void **state)
     struct gossip_cluster *cluster;
     struct signer signer;
 
-    (void)state;
     assert_int_equal(cluster_make(crypto, zeros, zeros, &cluster), GOSSIP_OK);
     cluster->renewal.generation = GOSSIP_RENEWALS_MAX;
     assert_int_equal(gossip_identity_create_limited(cluster, name, 0, "123456789/1234/",

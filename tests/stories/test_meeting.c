@@ -12,15 +12,14 @@
 
 #include "gossip/format/datagram.h"
 
-enum { NODES = 100, PAIRS = NODES * (NODES - 1) / 2, APART_MS = 10 };
+constexpr int NODES = 100;
+constexpr int PAIRS = NODES * (NODES - 1) / 2;
+constexpr int APART_MS = 10;
 
 static uint64_t sent[DATAGRAM_UPDATE + 1];
 
-static bool count(void *context, unsigned from, unsigned to, const struct gossip_datagram *datagram)
+static bool count(void *, unsigned, unsigned, const struct gossip_datagram *datagram)
 {
-    (void)context;
-    (void)from;
-    (void)to;
     sent[datagram->data[4]]++;
     return false;
 }
@@ -39,16 +38,15 @@ static bool have_met(struct world *world)
     return true;
 }
 
-static void test_work_for_each_pair(void **state)
+static void test_work_for_each_pair(void **)
 {
     struct world *world = world_create(
         &(struct world_options){.seed = 1, .nodes = NODES, .stopped = true, .unchecked = true});
     uint64_t exchanges = 0;
 
-    (void)state;
     virtual_network_set_default(world_network(world),
                                 &(struct virtual_link){.latency_ms = 5, .jitter_ms = 20});
-    world_set_tap(world, count, NULL);
+    world_set_tap(world, count, nullptr);
     for (unsigned i = 0; i < NODES; i++) {
         world_configure(world, i, i == 0 ? "" : "join = n1\n");
         world_start(world, i);
@@ -79,7 +77,7 @@ static void test_work_for_each_pair(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {DEAR(test_work_for_each_pair, NULL, NULL)};
+    const struct CMUnitTest tests[] = {DEAR(test_work_for_each_pair, nullptr, nullptr)};
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -17,7 +17,10 @@
 #include "gossip/library/reads/log_tail.h"
 #include "gossip/base/splitmix.h"
 
-enum { TURNS = 150, CHECK_EVERY = 30, LOG_MAX = 4096, QUESTIONS = 12 };
+constexpr int TURNS = 150;
+constexpr int CHECK_EVERY = 30;
+constexpr int LOG_MAX = 4096;
+constexpr int QUESTIONS = 12;
 
 struct shown {
     struct gossip_dot dot;
@@ -67,9 +70,9 @@ static void read_log(struct gossip *gossip, enum gossip_log_kind kind)
 
 static bool fits(const struct shown *event, const struct log_tail_bounds *bounds)
 {
-    return (bounds->ends == NULL ||
+    return (bounds->ends == nullptr ||
             gossip_vclock_covers_dot(bounds->ends, event->dot.author, event->dot.seq)) &&
-           (bounds->starts == NULL ||
+           (bounds->starts == nullptr ||
             !gossip_vclock_covers_dot(bounds->starts, event->dot.author, event->dot.seq)) &&
            event->hlc >> 16 >= bounds->since_ms &&
            (event->dot.author != bounds->after.author || event->dot.seq != bounds->after.seq) &&
@@ -123,11 +126,11 @@ static void draw_ends(struct splitmix *lots, struct gossip *gossip, const struct
 
 static void look_at(struct splitmix *lots, struct gossip *gossip)
 {
-    compare(gossip, GOSSIP_LOG_EVENTS, &(struct log_tail_bounds){0}, SIZE_MAX);
+    compare(gossip, GOSSIP_LOG_EVENTS, &(struct log_tail_bounds){}, SIZE_MAX);
     for (int i = 0; i < QUESTIONS && shown_count > 0; i++) {
         const struct shown *event = &shown[splitmix_below(lots, shown_count)];
-        struct gossip_vclock ends = {0};
-        struct log_tail_bounds bounds = {0};
+        struct gossip_vclock ends = {};
+        struct log_tail_bounds bounds = {};
         size_t most = splitmix_below(lots, 2) == 0 ? SIZE_MAX : 1 + splitmix_below(lots, 20);
 
         if (splitmix_below(lots, 2) == 0) {
@@ -155,7 +158,7 @@ static void look_at_all(struct splitmix *lots, struct world *world)
         read_log(gossip, GOSSIP_LOG_EVENTS);
         look_at(lots, gossip);
         read_log(gossip, GOSSIP_LOG_CONTESTED);
-        compare(gossip, GOSSIP_LOG_CONTESTED, &(struct log_tail_bounds){0}, SIZE_MAX);
+        compare(gossip, GOSSIP_LOG_CONTESTED, &(struct log_tail_bounds){}, SIZE_MAX);
         if (shown_count > 0)
             compare(gossip, GOSSIP_LOG_CONTESTED,
                     &(struct log_tail_bounds){.since_ms =
@@ -206,7 +209,7 @@ static void tell_met(void)
     print_message("newest: %" PRIu64 " logs of %" PRIu64 " events (%" PRIu64 " contested, %" PRIu64
                   " after one with a greater stamp), asked %" PRIu64 " times, %" PRIu64 " found\n",
                   met.logs, met.events, met.contested, met.out_of_order, met.asked, met.found);
-    if (getenv("GOSSIP_TEST_SEED") == NULL && getenv("GOSSIP_TEST_SEEDS") == NULL)
+    if (getenv("GOSSIP_TEST_SEED") == nullptr && getenv("GOSSIP_TEST_SEEDS") == nullptr)
         assert_true(met.contested > 0 && met.out_of_order > 0);
 }
 

@@ -19,15 +19,13 @@
 #include "gossip/base/bytes.h"
 #include "gossip/library/service.h"
 
-enum {
-    SETS = 3000,
-    ORDERS = 3,
-    TELLERS = 2, /* Who tells the node; what each brings it keeps apart. */
-    ROUNDS_MAX = 60,
-    STREAM_MAX = 262144,
-    PART_MAX = 600,
-    COPIES_MAX = 3,
-};
+constexpr int SETS = 3000;
+constexpr int ORDERS = 3;
+constexpr int TELLERS = 2; /* Who tells the node; what each brings it keeps apart. */
+constexpr int ROUNDS_MAX = 60;
+constexpr int STREAM_MAX = 262144;
+constexpr int PART_MAX = 600;
+constexpr int COPIES_MAX = 3;
 
 /* ---- A node, and who tells it. ---- */
 
@@ -143,7 +141,7 @@ static void send_box(struct listener *listener, struct teller *teller, enum mess
                                 .sender = teller->identity->node,
                                 .boot_id = 1,
                                 .counter = ++teller->counter};
-    const uint8_t nonce[GOSSIP_BOX_NONCE_SIZE] = {0};
+    const uint8_t nonce[GOSSIP_BOX_NONCE_SIZE] = {};
     uint8_t plain[GOSSIP_PLAIN_MAX];
     uint8_t data[GOSSIP_DATAGRAM_MAX];
 
@@ -178,10 +176,10 @@ static void join(struct listener *listener, struct teller *teller)
     uint32_t number;
 
     teller->nonce[0]++;
-    greeting_write(standin_crypto(), teller->identity, DATAGRAM_HELLO, &hello, NULL, data);
+    greeting_write(standin_crypto(), teller->identity, DATAGRAM_HELLO, &hello, nullptr, data);
     hear(listener, teller, data, sizeof(data));
     take(listener);
-    digest_roots(standin_crypto(), teller->nonce, (uint8_t[GOSSIP_HASH_SIZE]){0},
+    digest_roots(standin_crypto(), teller->nonce, (uint8_t[GOSSIP_HASH_SIZE]){},
                  listener->node->records.hash, &roots);
     send_box(listener, teller, MESSAGE_DIGEST, message,
              wire_encode_digest(&digest, message, sizeof(message) / 2));
@@ -308,7 +306,7 @@ static void tell_run(struct listener *listener, const struct telling_part *told,
 static void tell_part(struct listener *listener, const struct telling_part *told)
 {
     const struct set_piece *piece = told->piece;
-    struct wire_part part = {0};
+    struct wire_part part = {};
     uint8_t message[GOSSIP_PLAIN_MAX];
 
     switch (piece->kind) {
@@ -363,7 +361,7 @@ static size_t cut_piece(struct listener *listener, const struct set_piece *piece
     return count;
 }
 
-enum { PARTS_OF_PIECE_MAX = STREAM_MAX / PART_MAX + 1 };
+constexpr int PARTS_OF_PIECE_MAX = STREAM_MAX / PART_MAX + 1;
 
 /* All parts of all pieces, some of them more than once, in any order. */
 static void tell_mixed(struct listener *listener)
@@ -372,7 +370,7 @@ static void tell_mixed(struct listener *listener)
     struct splitmix *lots = &listener->lots;
     size_t capacity = 0;
     size_t count = 0;
-    struct telling_part *parts = NULL;
+    struct telling_part *parts = nullptr;
     uint64_t restart_at;
 
     for (size_t i = 0; i < set->piece_count; i++) {
@@ -429,7 +427,7 @@ static void tell_in_turn(struct listener *listener)
     for (size_t i = 0; i < set->piece_count; i++) {
         const struct set_piece *piece = &set->pieces[order[i]];
 
-        if (piece->proof != NULL)
+        if (piece->proof != nullptr)
             tell_piece(listener, &(struct set_piece){.kind = PIECE_RECORD,
                                                      .id = piece->proof->id,
                                                      .bytes = piece->proof->bytes,
@@ -479,7 +477,7 @@ static void print_state(const struct listener *listener)
         const struct set_author *author = &set->authors[i];
         uint32_t number = authors_find(&listener->node->authors, author->id);
         const struct author *there =
-            number == NO_AUTHOR ? NULL : listener->node->authors.items[number];
+            number == NO_AUTHOR ? nullptr : listener->node->authors.items[number];
 
         printf("author %u (key %u, %zu branches", i, author->key, author->branch_count);
         for (size_t j = 0; j < author->branch_count; j++)
@@ -489,7 +487,7 @@ static void print_state(const struct listener *listener)
             printf(" %" PRIu64 "->%" PRIu64, author->proofs[j].seq, author->proof_cuts[j]);
         printf("; expected cut %" PRIu64 " have %" PRIu64 " of %" PRIu64, author->cut, author->have,
                author->reach);
-        if (there != NULL)
+        if (there != nullptr)
             printf("; is cut %" PRIu64 " have %" PRIu64 " stored %" PRIu64 " tail %" PRIu64
                    " refused %" PRIu64 "%s",
                    there->stored.cut, author_have(there), there->stored.have, there->tail.seq,
@@ -524,9 +522,9 @@ static int look_at_event(void *context, const struct gossip_record *record)
     for (size_t i = 0; i < look->author->branch_count && !found; i++) {
         const struct set_branch *branch = &look->author->branches[i];
         const struct set_event *event =
-            stored->seq <= branch->count ? branch->events[stored->seq - 1] : NULL;
+            stored->seq <= branch->count ? branch->events[stored->seq - 1] : nullptr;
 
-        found = event != NULL && event->size == stored->body_size &&
+        found = event != nullptr && event->size == stored->body_size &&
                 memcmp(event->body, stored->body, event->size) == 0 &&
                 memcmp(event->chain.hash, stored->hash, GOSSIP_HASH_SIZE) == 0;
     }
@@ -539,10 +537,11 @@ static void check_author(const struct listener *listener, const struct gossip *g
                          const struct set_author *author)
 {
     uint32_t number = authors_find(&gossip->node->authors, author->id);
-    const struct author *there = number == NO_AUTHOR ? NULL : gossip->node->authors.items[number];
+    const struct author *there =
+        number == NO_AUTHOR ? nullptr : gossip->node->authors.items[number];
     struct look look = {.listener = listener, .author = author};
 
-    if (there == NULL) {
+    if (there == nullptr) {
         expect(listener, author->have == 0, "an author is missing");
         expect(listener, author->cut == 0 || author->cut == author->evicted,
                "an author that a proof cuts is missing");
@@ -552,7 +551,8 @@ static void check_author(const struct listener *listener, const struct gossip *g
     expect(listener, author_have(there) == author->have, "the clock is another");
     expect(listener, gossip_vclock_get(&gossip->node->have, number) == author->have,
            "the clock shows another number");
-    expect(listener, (there->proof != NULL) == (author->cut != 0 && author->cut != author->evicted),
+    expect(listener,
+           (there->proof != nullptr) == (author->cut != 0 && author->cut != author->evicted),
            "another kind of record has made the cut");
     assert_int_equal(
         events_read(&gossip->node->contexts, number, 1, there->stored.have, look_at_event, &look),
@@ -586,21 +586,18 @@ static void check_log(const struct listener *listener, struct gossip *gossip)
     gossip_log_close(log);
 }
 
-static void print_fault(void *context, const char *line)
+static void print_fault(void *, const char *line)
 {
-    (void)context;
     printf("verify: %s\n", line);
 }
 
-static uint64_t fixed_ms(struct gossip_time *time)
+static uint64_t fixed_ms(struct gossip_time *)
 {
-    (void)time;
     return 1000000;
 }
 
-static int fixed_random(struct gossip_time *time, uint8_t *buffer, size_t size)
+static int fixed_random(struct gossip_time *, uint8_t *buffer, size_t size)
 {
-    (void)time;
     memset(buffer, 1, size);
     return GOSSIP_OK;
 }
@@ -626,7 +623,7 @@ static void check(struct listener *listener, struct digest_roots *ret_roots)
     for (size_t i = 0; i < listener->set->author_count; i++)
         check_author(listener, gossip, &listener->set->authors[i]);
     check_log(listener, gossip);
-    error = gossip_verify(gossip, print_fault, NULL, NULL);
+    error = gossip_verify(gossip, print_fault, nullptr, nullptr);
     expect(listener, error == GOSSIP_OK, "the store does not verify");
     gossip_destroy(gossip);
 }
@@ -644,7 +641,7 @@ static void cover(const struct order_set *set)
         covered.cuts += author->cut != 0;
         covered.stuck += author->cut == 0 && author->have < author->branches[0].count;
     }
-    for (const struct set_event *event = set->events; event != NULL; event = event->next)
+    for (const struct set_event *event = set->events; event != nullptr; event = event->next)
         covered.events++;
 }
 
@@ -677,20 +674,19 @@ static uint64_t seeds_from_environment(uint64_t usual, uint64_t *ret_first)
     const char *only = getenv("GOSSIP_TEST_SEED");
     const char *fewer = getenv("GOSSIP_TEST_SEEDS");
 
-    *ret_first = only == NULL ? 1 : strtoull(only, NULL, 10);
-    if (only != NULL)
+    *ret_first = only == nullptr ? 1 : strtoull(only, nullptr, 10);
+    if (only != nullptr)
         return *ret_first;
-    if (fewer != NULL && strtoull(fewer, NULL, 10) < usual)
-        return strtoull(fewer, NULL, 10);
+    if (fewer != nullptr && strtoull(fewer, nullptr, 10) < usual)
+        return strtoull(fewer, nullptr, 10);
     return usual;
 }
 
-static void any_order(void **state)
+static void any_order(void **)
 {
     uint64_t first;
     uint64_t last = seeds_from_environment(SETS, &first);
 
-    (void)state;
     for (uint64_t seed = first; seed <= last; seed++)
         try_set(seed);
     printf("%" PRIu64 " sets: %" PRIu64 " events on %" PRIu64 " branches, %" PRIu64
@@ -703,11 +699,10 @@ static void any_order(void **state)
            covered.orders, covered.datagrams, covered.restarts, covered.contested);
 }
 
-static int make_world(void **state)
+static int make_world(void **)
 {
     uint8_t seed[GOSSIP_SEED_SIZE] = {200};
 
-    (void)state;
     if (cluster_make(standin_crypto(), seed, seed, &cluster) != GOSSIP_OK)
         return -1;
     seed[0]++;
@@ -722,9 +717,8 @@ static int make_world(void **state)
     return 0;
 }
 
-static int unmake_world(void **state)
+static int unmake_world(void **)
 {
-    (void)state;
     for (unsigned i = 0; i < TELLERS; i++)
         gossip_identity_destroy(telling[i]);
     gossip_identity_destroy(own);

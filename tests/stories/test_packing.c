@@ -23,7 +23,9 @@
 
 #define OK(call) assert_int_equal(call, GOSSIP_OK)
 
-enum { NEVER = 1 << 30, OWN = 70, UNPRUNED = 10 };
+constexpr int NEVER = 1 << 30;
+constexpr int OWN = 70;
+constexpr int UNPRUNED = 10;
 
 struct site {
     struct virtual_disk *disk;
@@ -40,15 +42,17 @@ static int open_site(struct site *site, size_t pack_least)
     struct gossip_options options = {.size = sizeof(options),
                                      .time = gossip_system_time(),
                                      .identity =
-                                         site->identity == NULL ? identity : site->identity};
-    enum gossip_sqlite_mode mode = site->disk == NULL ? GOSSIP_SQLITE_CREATE : GOSSIP_SQLITE_OPEN;
+                                         site->identity == nullptr ? identity : site->identity};
+    enum gossip_sqlite_mode mode =
+        site->disk == nullptr ? GOSSIP_SQLITE_CREATE : GOSSIP_SQLITE_OPEN;
     int error;
 
-    if (site->disk == NULL)
+    if (site->disk == nullptr)
         site->disk = virtual_disk_create(1);
-    error = virtual_disk_open_store(site->disk, "node.db", mode, NULL, 0, &site->store);
+    error = virtual_disk_open_store(site->disk, "node.db", mode, nullptr, 0, &site->store);
     options.store = site->store;
-    return error < 0 ? error : lifecycle_create(&options, NULL, 16384, pack_least, &site->gossip);
+    return error < 0 ? error
+                     : lifecycle_create(&options, nullptr, 16384, pack_least, &site->gossip);
 }
 
 static void close_site(struct site *site)
@@ -64,10 +68,9 @@ static void destroy_site(struct site *site)
     virtual_disk_destroy(site->disk);
 }
 
-static int take_number(void *number, int count, char **values, char **names)
+static int take_number(void *number, int count, char **values, char **)
 {
-    (void)names;
-    *(long *)number = strtol(values[count - 1], NULL, 10);
+    *(long *)number = strtol(values[count - 1], nullptr, 10);
     return 0;
 }
 
@@ -79,8 +82,8 @@ static long run_sql(struct site *site, const char *sql)
 
     close_site(site);
     OK(sqlite3_open_v2("node.db", &db, SQLITE_OPEN_READWRITE, virtual_vfs_name(site->disk->vfs)));
-    OK(sqlite3_exec(db, "PRAGMA locking_mode = EXCLUSIVE", NULL, NULL, NULL));
-    OK(sqlite3_exec(db, sql, take_number, &number, NULL));
+    OK(sqlite3_exec(db, "PRAGMA locking_mode = EXCLUSIVE", nullptr, nullptr, nullptr));
+    OK(sqlite3_exec(db, sql, take_number, &number, nullptr));
     OK(sqlite3_close(db));
     return number;
 }
@@ -118,8 +121,8 @@ static struct site make_site(size_t authors, size_t pack_least)
     struct gossip_retention retention = {
         .size = sizeof(retention), .keep_events = UNPRUNED, .prunes_unread = true};
     struct gossip_pruned pruned = {.size = sizeof(pruned)};
-    struct writer archive = {0};
-    struct site site = {0};
+    struct writer archive = {};
+    struct site site = {};
     uint64_t ticket;
 
     former_write(cluster, authors, put, &archive);
@@ -135,9 +138,8 @@ static struct site make_site(size_t authors, size_t pack_least)
     return site;
 }
 
-static void print_fault(void *context, const char *line)
+static void print_fault(void *, const char *line)
 {
-    (void)context;
     print_error("%s\n", line);
 }
 
@@ -147,17 +149,17 @@ static uint64_t examine(const struct site *site)
 {
     struct gossip_node *node = site->gossip->node;
     const struct authors *authors = &node->authors;
-    struct kept_event kept = {0};
-    struct trace trace = {0};
+    struct kept_event kept = {};
+    struct trace trace = {};
     uint64_t events;
 
-    OK(gossip_verify(site->gossip, print_fault, NULL, &events));
+    OK(gossip_verify(site->gossip, print_fault, nullptr, &events));
     for (size_t i = 0; i < authors->count; i++) {
         const struct author *author = authors->items[authors->by_id[i]];
         const struct gossip_vclock *context;
         struct page_author shown;
 
-        if (author->base == NULL)
+        if (author->base == nullptr)
             continue;
         OK(floor_read_author(node, author->stored.id, &kept.bytes, &shown));
         trace_bytes(&trace, shown.item.bytes, shown.item.size);
@@ -167,7 +169,7 @@ static uint64_t examine(const struct site *site)
         for (size_t j = 0; j < context->count; j++)
             trace_number(&trace, gossip_vclock_get(context, mentions_get(authors, author, j)));
     }
-    while (kept_next(kept_of(node), NULL, &kept) > 0)
+    while (kept_next(kept_of(node), nullptr, &kept) > 0)
         trace_bytes(&trace, kept.bytes.data, kept.bytes.size);
     kept_event_clear(&kept);
     return trace.hash;
@@ -177,24 +179,24 @@ static int open_and_repack(struct site *site, size_t pack_least)
 {
     int error = open_site(site, pack_least);
 
-    while (error >= 0 && site->gossip->node->floor.repack != NULL)
+    while (error >= 0 && site->gossip->node->floor.repack != nullptr)
         error = repack_work(site->gossip->node);
     return error;
 }
 
 static int salvage(void *disk, gossip_record_visit *visit, void *context)
 {
-    return virtual_disk_salvage(disk, "node.db", visit, context, &(struct gossip_salvaged){0});
+    return virtual_disk_salvage(disk, "node.db", visit, context, &(struct gossip_salvaged){});
 }
 
 static struct site recover(const struct site *old, struct writer *waiting, uint64_t *ret_lost)
 {
     struct gossip_floor_recovery floor = {.size = sizeof(floor)};
-    struct site site = {0};
+    struct site site = {};
 
     OK(open_site(&site, 0));
-    OK(gossip_recover_floor(site.gossip, salvage, old->disk, waiting == NULL ? NULL : put, waiting,
-                            &(struct gossip_recovered){0}, &floor));
+    OK(gossip_recover_floor(site.gossip, salvage, old->disk, waiting == nullptr ? nullptr : put,
+                            waiting, &(struct gossip_recovered){}, &floor));
     *ret_lost = floor.lost;
     return site;
 }
@@ -202,7 +204,7 @@ static struct site recover(const struct site *old, struct writer *waiting, uint6
 static struct writer export(const struct site *site)
 {
     struct gossip_export *stream;
-    struct writer archive = {0};
+    struct writer archive = {};
     const uint8_t *bytes;
     size_t size;
 
@@ -211,7 +213,7 @@ static struct writer export(const struct site *site)
         append_bytes(&archive, bytes, size);
     gossip_export_close(stream);
     OK(gossip_archive_check(get, &(struct reader){archive.data, archive.size, 0, false},
-                            &(struct gossip_archive){0}));
+                            &(struct gossip_archive){}));
     return archive;
 }
 
@@ -230,14 +232,13 @@ static void require_packed(struct site *site, uint64_t hash)
     assert_int_equal(examine(site), hash);
 }
 
-static void test_upgrade_floor_and_recovery(void **state)
+static void test_upgrade_floor_and_recovery(void **)
 {
     struct site old = make_site(400, NEVER);
     uint64_t hash = examine(&old);
-    struct site other = {0};
+    struct site other = {};
     uint64_t lost;
 
-    (void)state;
     assert_int_equal(run_sql(&old, "SELECT max(position) FROM mentions"), 400);
     OK(open_and_repack(&old, 0));
     assert_int_equal(examine(&old), hash);
@@ -250,13 +251,13 @@ static void test_upgrade_floor_and_recovery(void **state)
     destroy_site(&other);
 
     close_site(&old);
-    other = recover(&old, NULL, &lost);
+    other = recover(&old, nullptr, &lost);
     require_packed(&other, hash);
     destroy_site(&other);
     destroy_site(&old);
 }
 
-static void test_crash_at_every_write_of_an_upgrade(void **state)
+static void test_crash_at_every_write_of_an_upgrade(void **)
 {
     struct site site = make_site(7, NEVER);
     uint64_t hash = examine(&site);
@@ -264,7 +265,6 @@ static void test_crash_at_every_write_of_an_upgrade(void **state)
     bool has_crashed = true;
     uint64_t turn = 0;
 
-    (void)state;
     run_sql(&site, "PRAGMA user_version = 5");
     image = virtual_disk_copy(site.disk, false);
     for (; has_crashed; turn++) {
@@ -287,12 +287,11 @@ static void test_crash_at_every_write_of_an_upgrade(void **state)
     destroy_site(&site);
 }
 
-static void test_upgrade_on_a_full_disk(void **state)
+static void test_upgrade_on_a_full_disk(void **)
 {
     struct site site = make_site(7, NEVER);
     uint64_t hash = examine(&site);
 
-    (void)state;
     close_site(&site);
     OK(open_site(&site, 2));
     virtual_disk_set_room(site.disk, virtual_disk_used(site.disk));
@@ -309,13 +308,12 @@ static void test_upgrade_on_a_full_disk(void **state)
 }
 
 /* A set that has only the last author of a block has the word that also ends mentions. */
-static void test_set_with_the_end_word(void **state)
+static void test_set_with_the_end_word(void **)
 {
     struct site site = make_site(31, 1);
     struct gossip_record record = {.kind = GOSSIP_RECORD_MENTION};
-    struct words words = {0};
+    struct words words = {};
 
-    (void)state;
     OK(mentions_pack(&site.gossip->node->authors, &(struct words){(uint32_t[]){31}, 1, 1}, 1,
                      &words));
     assert_int_equal(words.items[2], MENTIONS_SET);
@@ -333,17 +331,16 @@ static void test_set_with_the_end_word(void **state)
 #define META  "WHERE name LIKE 'reference %';"
 #define TWIN  "WHERE space = 20;"
 
-static void test_upgrade_of_a_damaged_store(void **state)
+static void test_upgrade_of_a_damaged_store(void **)
 {
     struct site site = make_site(7, NEVER);
 
-    (void)state;
     run_sql(&site, "UPDATE entries" SPOIL "WHERE space = 8");
     OK(open_and_repack(&site, 2));
     destroy_site(&site);
 }
 
-static void test_damaged_references(void **state)
+static void test_damaged_references(void **)
 {
     static const char *const damages[] = {
         "UPDATE meta" SPOIL META, "UPDATE entries" SPOIL TWIN, ("DELETE FROM meta " META),
@@ -356,14 +353,13 @@ static void test_damaged_references(void **state)
     struct site mended;
     uint64_t lost;
 
-    (void)state;
     close_site(&site);
     image = virtual_disk_copy(site.disk, false);
     for (size_t i = 0; i < sizeof(damages) / sizeof(*damages); i++) {
         run_sql(&site, damages[i]);
         assert_int_equal(open_site(&site, 2), GOSSIP_ERR_DAMAGED);
         close_site(&site);
-        mended = recover(&site, NULL, &lost);
+        mended = recover(&site, nullptr, &lost);
         assert_int_equal(lost, 0);
         assert_int_equal(examine(&mended), hash);
         destroy_site(&mended);
@@ -372,7 +368,7 @@ static void test_damaged_references(void **state)
 
     /* Without both, the loss is told, and a peer has it all. */
     run_sql(&site, "UPDATE meta" SPOIL META "UPDATE entries" SPOIL TWIN);
-    mended = recover(&site, NULL, &lost);
+    mended = recover(&site, nullptr, &lost);
     assert_int_equal(lost, 5);
     import(&mended, peer);
     assert_int_equal(examine(&mended), hash);
@@ -393,17 +389,16 @@ static void add_authors(struct authors *authors, struct gossip_vclock *have, siz
 }
 
 /* Stores have these bytes for ever. */
-static void test_golden_bytes(void **state)
+static void test_golden_bytes(void **)
 {
-    struct authors authors = {0};
-    struct gossip_vclock clock = {0};
+    struct authors authors = {};
+    struct gossip_vclock clock = {};
     struct references *references = references_create(&authors, &clock, PACK_LEAST);
-    struct writer bytes = {0};
-    struct words words = {0};
+    struct writer bytes = {};
+    struct words words = {};
 
-    (void)state;
     add_authors(&authors, &clock, 3);
-    OK(references_update(references, NULL));
+    OK(references_update(references, nullptr));
     assert_int_equal(references->items[0].size, 8 + 3 + 3 * 18);
     assert_memory_equal(references->items[0].data + 8, "\0\0\0\0\5\x9e\x37", 7);
     OK(gossip_vclock_set(&clock, 1, 0));
@@ -423,27 +418,26 @@ static void test_golden_bytes(void **state)
 }
 
 /* Any list comes back, however the references go on. Changed bytes are read safely. */
-static void test_random_lists(void **state)
+static void test_random_lists(void **)
 {
-    enum { ROUNDS = 60 };
-    struct gossip_vclock clocks[ROUNDS] = {0};
-    struct writer packed[ROUNDS] = {0};
-    struct gossip_vclock have = {0};
-    struct authors authors = {0};
+    constexpr int ROUNDS = 60;
+    struct gossip_vclock clocks[ROUNDS] = {};
+    struct writer packed[ROUNDS] = {};
+    struct gossip_vclock have = {};
+    struct authors authors = {};
     struct references *references = references_create(&authors, &have, 2);
     struct splitmix lots = {1};
 
-    (void)state;
     for (size_t i = 0; i < ROUNDS; i++) {
-        struct words named = {0};
-        struct words words = {0};
+        struct words named = {};
+        struct words words = {};
 
         add_authors(&authors, &have, 70 + 9 * i + (i > 50) * 4500);
         for (size_t j = 0; j < authors.count; j++) {
             uint32_t other = authors.by_id[(j + i) % authors.count];
 
             if (splitmix_below(&lots, 4) == 0)
-                OK(gossip_vclock_increment(&have, other, NULL));
+                OK(gossip_vclock_increment(&have, other, nullptr));
             if (splitmix_below(&lots, 8) > i % 8 || other / 70 == i % 5 + 1)
                 continue;
             OK(words_add(&named, other));
@@ -483,13 +477,13 @@ static void test_random_lists(void **state)
 
 /* Nodes send the same bytes at the same times, so they have the same events. The checker holds
  * their values and relations to those events in both runs. */
-static void test_same_campaigns(void **state)
+static void test_same_campaigns(void **)
 {
     const char *seeds = getenv("GOSSIP_TEST_SEEDS");
     uint64_t sets = 0;
 
-    (void)state;
-    for (uint64_t seed = 1; seed <= (seeds == NULL ? 200 : strtoull(seeds, NULL, 10)); seed++) {
+    for (uint64_t seed = 1; seed <= (seeds == nullptr ? 200 : strtoull(seeds, nullptr, 10));
+         seed++) {
         struct campaign_result results[2];
         struct plan plan;
 
@@ -507,7 +501,7 @@ static void test_same_campaigns(void **state)
                 action->size = least(action->size, GOSSIP_BATCH_BYTES / 2 / action->number);
         }
         for (size_t i = 0; i < 2; i++) {
-            campaign_run(&plan, NULL, NULL, &results[i]);
+            campaign_run(&plan, nullptr, nullptr, &results[i]);
             if (results[i].violation.invariant != INVARIANT_NONE)
                 fail_msg("seed %" PRIu64 ": %s", seed, results[i].violation.witness);
             plan.options.pack_least = NEVER;
@@ -537,7 +531,7 @@ static void assert_not_stuck_on_thin_link(struct world *world)
 }
 
 /* Over a thin link, the records and the floor's authors each take over half a minute. */
-static void test_slow_join_is_not_stuck(void **state)
+static void test_slow_join_is_not_stuck(void **)
 {
     struct world *world = world_create(&(struct world_options){.nodes = 2,
                                                                .store = WORLD_SQLITE,
@@ -546,11 +540,10 @@ static void test_slow_join_is_not_stuck(void **state)
                                                                .stopped = true});
     struct gossip_retention retention = {.size = sizeof(retention), .prunes_unread = true};
     struct gossip_pruned pruned = {.size = sizeof(pruned)};
-    struct writer archive = {0};
+    struct writer archive = {};
     struct site site = {.disk = world_disk(world, 0), .identity = world_identity(world, 0)};
     struct gossip *joiner;
 
-    (void)state;
     world_start(world, 0);
     world_stop(world, 0);
     OK(open_site(&site, PACK_LEAST));
@@ -579,13 +572,13 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_golden_bytes),
         cmocka_unit_test(test_random_lists),
-        DEAR(test_upgrade_floor_and_recovery, NULL, NULL),
-        DEAR(test_crash_at_every_write_of_an_upgrade, NULL, NULL),
+        DEAR(test_upgrade_floor_and_recovery, nullptr, nullptr),
+        DEAR(test_crash_at_every_write_of_an_upgrade, nullptr, nullptr),
         cmocka_unit_test(test_upgrade_on_a_full_disk),
         cmocka_unit_test(test_set_with_the_end_word),
         cmocka_unit_test(test_upgrade_of_a_damaged_store),
         cmocka_unit_test(test_damaged_references),
-        DEAR(test_slow_join_is_not_stuck, NULL, NULL),
+        DEAR(test_slow_join_is_not_stuck, nullptr, nullptr),
         cmocka_unit_test(test_same_campaigns),
     };
     int failed;
@@ -594,7 +587,7 @@ int main(int argc, char **argv)
         cmocka_set_test_filter(argv[1]);
     OK(gossip_cluster_create(gossip_system_time(), &cluster));
     OK(gossip_identity_create(cluster, "n1", 0, gossip_system_time(), &identity));
-    failed = cmocka_run_group_tests(tests, NULL, NULL);
+    failed = cmocka_run_group_tests(tests, nullptr, nullptr);
     gossip_identity_destroy(identity);
     gossip_cluster_destroy(cluster);
     return failed;

@@ -51,7 +51,7 @@ static uint64_t catch_up(struct world *world, const struct virtual_link *link, u
 
 STORY(slow_link_is_filled, .stores = IN_MEMORY, .seeds = 3)
 {
-    struct world *world = begin(story, (struct world_options){0});
+    struct world *world = begin(story, (struct world_options){});
     uint64_t before = story_stats(world, 0).bytes_sent;
     struct virtual_link link = {.latency_ms = 40, .bandwidth = 32000, .queue_size = 8000};
 
@@ -82,7 +82,7 @@ STORY(first_burst_is_pushed, .stores = IN_MEMORY, .seeds = 3)
 
 STORY(heavy_loss, .stores = IN_MEMORY, .seeds = 3)
 {
-    struct world *world = begin(story, (struct world_options){0});
+    struct world *world = begin(story, (struct world_options){});
     struct virtual_link link = {.latency_ms = 20, .bandwidth = 1250000, .loss_ppm = 150000};
 
     assert_in_range(catch_up(world, &link, 2000), 1600, 20000);
@@ -100,7 +100,7 @@ STORY(rate_is_capped, .stores = IN_MEMORY, .seeds = 3)
 /* The writer needs half of the link. Now and then a pull is lost. */
 STORY(steady_writer, .stores = IN_MEMORY, .seeds = 10)
 {
-    struct world *world = begin(story, (struct world_options){0});
+    struct world *world = begin(story, (struct world_options){});
 
     virtual_network_set_default(
         world_network(world),
@@ -155,7 +155,7 @@ STORY(false_acks, .stores = IN_MEMORY, .seeds = 1, .is_dear = true)
 /* Hellos have slowed down to one a minute. */
 STORY(new_event_wakes, .stores = IN_MEMORY)
 {
-    struct world *world = begin(story, (struct world_options){0});
+    struct world *world = begin(story, (struct world_options){});
     uint64_t begun_ms;
 
     story_unlink(world, 0, 1);

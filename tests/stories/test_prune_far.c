@@ -14,7 +14,8 @@
 #include "tests/campaign/site.h"
 
 enum { OFFICE, WRITER, PRUNER, CLOSING = 4, NODES = 6 };
-enum { EVENTS = 31, PATIENCE_MS = 1000 };
+constexpr int EVENTS = 31;
+constexpr int PATIENCE_MS = 1000;
 enum layout { MESH, STAR, NATS, FORGETFUL_NATS, LAYOUTS };
 
 /* Returns just after the last event. */

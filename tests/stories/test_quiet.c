@@ -13,7 +13,8 @@
 
 #include "store/sqlite/sqlite.h"
 
-enum { NODES = 5, PERIODS = 60 };
+constexpr int NODES = 5;
+constexpr int PERIODS = 60;
 
 static uint64_t sent(struct world *world)
 {
@@ -25,7 +26,7 @@ static uint64_t sent(struct world *world)
 
 static struct gossip_stats sum(struct world *world)
 {
-    struct gossip_stats sum = {0};
+    struct gossip_stats sum = {};
 
     for (unsigned i = 0; i < NODES; i++) {
         struct gossip_stats stats = story_stats(world, i);
@@ -82,11 +83,9 @@ STORY(in_step_for_sixty_periods, .stores = ON_SQLITE)
 
 /* It lets in only what comes from where something was sent a while ago: idle nodes are forgotten.
  */
-enum {
-    GUARDED_NODES = 10,
-    /* As Linux forgets UDP streams (nf_conntrack_udp_timeout_stream). */
-    FORGOTTEN_MS = 120 * STORY_SECOND_MS,
-};
+constexpr int GUARDED_NODES = 10;
+/* As Linux forgets UDP streams (nf_conntrack_udp_timeout_stream). */
+constexpr int FORGOTTEN_MS = 120 * STORY_SECOND_MS;
 
 /* The firewall before one node. */
 static struct firewall {
@@ -96,13 +95,11 @@ static struct firewall {
     unsigned stopped;
 } firewall;
 
-static bool pass(void *context, unsigned from, unsigned to, const struct gossip_datagram *datagram)
+static bool pass(void *, unsigned from, unsigned to, const struct gossip_datagram *)
 {
     unsigned other = from == firewall.node ? to : from;
     uint64_t now = world_now(firewall.world);
 
-    (void)context;
-    (void)datagram;
     if ((from != firewall.node && to != firewall.node) || other >= GUARDED_NODES)
         return false;
     if (from != firewall.node && now - firewall.passed_ms[other] >= FORGOTTEN_MS) {
@@ -118,7 +115,7 @@ static void put_firewall(struct world *world, unsigned node)
     firewall = (struct firewall){.world = world, .node = node};
     for (unsigned i = 0; i < GUARDED_NODES; i++)
         firewall.passed_ms[i] = world_now(world);
-    world_set_tap(world, pass, NULL);
+    world_set_tap(world, pass, nullptr);
 }
 
 /* Of how many nodes node is known to be alive. */
@@ -131,7 +128,7 @@ static unsigned known_alive(struct world *world, unsigned node, unsigned count)
         struct gossip_peer peer;
 
         for (size_t j = 0;
-             i != node && gossip != NULL && gossip_peer(gossip, j, &peer) == GOSSIP_OK; j++)
+             i != node && gossip != nullptr && gossip_peer(gossip, j, &peer) == GOSSIP_OK; j++)
             known += memcmp(peer.key, gossip_identity_key(world_identity(world, node)),
                             GOSSIP_KEY_SIZE) == 0 &&
                      peer.state == GOSSIP_PEER_ALIVE;
@@ -159,7 +156,7 @@ STORY(idle_behind_a_firewall, .seeds = 5, .is_dear = true)
         assert_int_equal(story_have(world, node, i % node), story_have(world, i % node, i % node));
     }
     assert_true(firewall.stopped - stopped <= 3);
-    world_set_tap(world, NULL, NULL);
+    world_set_tap(world, nullptr, nullptr);
     story_end(story);
 }
 
@@ -183,7 +180,7 @@ STORY(one_way_out, .seeds = 5, .is_dear = true)
         assert_int_equal(story_have(world, node, i % node), story_have(world, i % node, i % node));
     }
     assert_int_equal(firewall.stopped, 0);
-    world_set_tap(world, NULL, NULL);
+    world_set_tap(world, nullptr, nullptr);
     story_end(story);
 }
 
@@ -202,8 +199,9 @@ static uint64_t sent_in_ten_minutes(struct world *world)
  * before. */
 STORY(idle_after_outages, .seeds = 5, .is_dear = true)
 {
-    enum { OUTAGES = 3, MANY = 20 };
-    struct world_options none = {0};
+    constexpr int OUTAGES = 3;
+    constexpr int MANY = 20;
+    struct world_options none = {};
     struct world *world = story_begin_with(story, MANY, &none);
     uint64_t before;
 
@@ -255,12 +253,14 @@ STORY(gone_while_idle, .seeds = 1, .is_dear = true)
 }
 
 /* With ten events a second, all of ten nodes know within seconds that one is gone. */
-static void test_gone_under_traffic(void **state)
+static void test_gone_under_traffic(void **)
 {
-    enum { COUNT = 10, SEEDS = 11, EVERY_MS = 100, KILLED_AT = 100 };
+    constexpr int COUNT = 10;
+    constexpr int SEEDS = 11;
+    constexpr int EVERY_MS = 100;
+    constexpr int KILLED_AT = 100;
     unsigned in_time = 0;
 
-    (void)state;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         struct world *world =
             world_create(&(struct world_options){.seed = seed, .nodes = COUNT, .unchecked = true});
@@ -284,7 +284,7 @@ static void test_gone_under_traffic(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        DEAR(test_gone_under_traffic, NULL, NULL),
+        DEAR(test_gone_under_traffic, nullptr, nullptr),
     };
 
     return STORIES_RUN_WITH(tests);

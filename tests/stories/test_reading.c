@@ -69,7 +69,7 @@ STORY(reader_notices_each_kind_of_floor, .stores = IN_MEMORY, .seed = 1)
         struct gossip *gossip = begin_with_values(story, 1);
         struct gossip_reader *reader;
 
-        assert_int_equal(gossip_reader_open(gossip, NULL, &reader), GOSSIP_OK);
+        assert_int_equal(gossip_reader_open(gossip, nullptr, &reader), GOSSIP_OK);
         assert_int_equal(reader_check(reader), GOSSIP_OK);
         author_of(story->world, 0)->stored.floor = 1;
         gossip->node->floor.marks = rows[i];
@@ -79,7 +79,7 @@ STORY(reader_notices_each_kind_of_floor, .stores = IN_MEMORY, .seed = 1)
     }
 }
 
-static void test_cut_covers_only_what_it_takes(void **state)
+static void test_cut_covers_only_what_it_takes(void **)
 {
     static const struct {
         struct gossip_author author;
@@ -94,7 +94,6 @@ static void test_cut_covers_only_what_it_takes(void **state)
         {{.have = 2, .cut = 4}, 4, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT_OF(rows); i++)
         assert_int_equal(author_covers(&rows[i].author, rows[i].seq), rows[i].covers);
 }
@@ -110,7 +109,7 @@ STORY(reader_skips_what_no_longer_counts, .stores = IN_MEMORY, .seed = 1)
     put(world_gossip(world, 1), "b", 0);
     settle(world);
     authors_set_cut(&gossip->node->authors, author_of(world, 1), 2);
-    assert_int_equal(gossip_reader_open(gossip, NULL, &reader), GOSSIP_OK);
+    assert_int_equal(gossip_reader_open(gossip, nullptr, &reader), GOSSIP_OK);
     assert_int_equal(reader_step(reader, &event), 1);
     assert_int_equal(reader_step(reader, &event), READER_PASSED);
     gossip->failed = GOSSIP_ERR_IO;
@@ -168,7 +167,7 @@ STORY(reader_skips_what_is_still_to_come, .stores = IN_MEMORY, .seed = 1)
         struct world *world = begin(story, 2);
         struct gossip *gossip = pause_all(world);
         struct gossip *writer = world_gossip(world, 1);
-        struct gossip_reader *reader = NULL;
+        struct gossip_reader *reader = nullptr;
         struct token token;
         char *cursor;
         char *kept;
@@ -182,7 +181,7 @@ STORY(reader_skips_what_is_still_to_come, .stores = IN_MEMORY, .seed = 1)
         put(writer, "c", 0);
         assert_int_equal(gossip_token(writer, &cursor), GOSSIP_OK);
         assert_int_equal(
-            token_decode(TOKEN_CURSOR, gossip->node->identity->cluster, cursor, &token, NULL),
+            token_decode(TOKEN_CURSOR, gossip->node->identity->cluster, cursor, &token, nullptr),
             GOSSIP_OK);
         free(cursor);
         token.entries[0].head[0] ^= is_other;
@@ -222,7 +221,7 @@ STORY(floor_judges_what_was_still_to_come, .stores = IN_MEMORY, .seed = 1)
         put(world_gossip(world, 1), "a", 0);
         assert_int_equal(gossip_token(world_gossip(world, 1), &cursor), GOSSIP_OK);
         assert_int_equal(
-            token_decode(TOKEN_CURSOR, gossip->node->identity->cluster, cursor, &token, NULL),
+            token_decode(TOKEN_CURSOR, gossip->node->identity->cluster, cursor, &token, nullptr),
             GOSSIP_OK);
         free(cursor);
         token.entries[0].head[0] ^= is_other;

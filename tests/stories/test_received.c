@@ -11,7 +11,7 @@
 #include "gossip/values.h"
 #include "tests/support/story.h"
 
-enum { LINK_MS = 10 };
+constexpr int LINK_MS = 10;
 
 static struct world *begin(struct story *story)
 {
@@ -123,7 +123,7 @@ STORY(lost, .stores = IN_MEMORY)
         await_results(world, GOSSIP_OK);
         assert_int_equal(losses[i].left, 0);
     }
-    world_set_tap(world, NULL, NULL);
+    world_set_tap(world, nullptr, nullptr);
     story_end(story);
 }
 

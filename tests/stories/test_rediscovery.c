@@ -24,12 +24,8 @@ static struct hellos {
     unsigned count;
 } hellos;
 
-static bool count_hellos(void *context, unsigned from, unsigned to,
-                         const struct gossip_datagram *datagram)
+static bool count_hellos(void *, unsigned, unsigned, const struct gossip_datagram *datagram)
 {
-    (void)context;
-    (void)from;
-    (void)to;
     hellos.count +=
         datagram->data[4] == DATAGRAM_HELLO && address_equal(&datagram->address, &hellos.to);
     return false;
@@ -38,7 +34,7 @@ static bool count_hellos(void *context, unsigned from, unsigned to,
 static void watch(struct world *world, struct gossip_address to)
 {
     hellos = (struct hellos){.to = to};
-    world_set_tap(world, count_hellos, NULL);
+    world_set_tap(world, count_hellos, nullptr);
 }
 
 /* Nodes that know of no other. None runs yet. */
@@ -87,7 +83,7 @@ static void require_news(struct world *world, uint64_t within_ms)
 
 static void require_health(struct world *world, unsigned node)
 {
-    struct text reason = {0};
+    struct text reason = {};
 
     if (!world_is_ready(world, node, &reason) || !world_is_healthy(world, node, &reason))
         fail_msg("%s", reason.data);
@@ -217,7 +213,7 @@ STORY(a_replay_draws_one_hello_at_most, .stores = IN_MEMORY, .seeds = 4)
     struct world *world = begin(story, MANY, "lan = true\n");
     const struct gossip_identity *sender = world_identity(world, OFFICE);
     struct gossip_address elsewhere = nowhere;
-    uint8_t data[BEACON_SIZE + 1] = {0};
+    uint8_t data[BEACON_SIZE + 1] = {};
 
     start_all(world);
     world_run(world, 5 * (uint64_t)STORY_MINUTE_MS);

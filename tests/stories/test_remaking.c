@@ -11,7 +11,7 @@
 
 STORY(lost_notices_are_counted, .stores = IN_MEMORY, .seed = 1)
 {
-    enum { PUSHED = 20000 };
+    constexpr int PUSHED = 20000;
     const struct gossip_notice taken_back = {.kind = GOSSIP_NOTICE_TAKEN_BACK};
     struct gossip *gossip = begin_with_values(story, 0);
 
@@ -20,11 +20,11 @@ STORY(lost_notices_are_counted, .stores = IN_MEMORY, .seed = 1)
                                                       .texts = (const char *[]){"a"}});
     assert_int_equal(count_notices(gossip, GOSSIP_NOTICE_VALUES), 1);
     for (unsigned with_text = 0; with_text < 2; with_text++) {
-        struct gossip_notice notice = {0};
+        struct gossip_notice notice = {};
         uint64_t count = 0;
 
         for (unsigned i = 0; i < PUSHED; i++)
-            notice_push_text(gossip, &taken_back, with_text ? "a" : NULL);
+            notice_push_text(gossip, &taken_back, with_text ? "a" : nullptr);
         while (gossip_notice_pop(gossip, &notice) == 1 && notice.kind == taken_back.kind)
             count++;
         assert_int_equal(notice.kind, GOSSIP_NOTICE_LOST);

@@ -85,7 +85,8 @@ STORY(slowest_reader_holds_pruning, .stores = IN_MEMORY, .seed = 1)
     struct gossip_event event;
 
     for (size_t i = 0; i < COUNT_OF(readers); i++)
-        assert_int_equal(gossip_reader_open(gossip, i == 1 ? NULL : "now", &readers[i]), GOSSIP_OK);
+        assert_int_equal(gossip_reader_open(gossip, i == 1 ? nullptr : "now", &readers[i]),
+                         GOSSIP_OK);
     for (unsigned i = 0; i < 3; i++)
         assert_int_equal(gossip_reader_next(readers[1], &event), 1);
     assert_int_equal(prune_with(gossip, keep_none), 0);

@@ -16,11 +16,14 @@
 #include "gossip/membership.h"
 #include "gossip/view.h"
 
-enum { BULK = 200, MINUTE = STORY_MINUTE_MS, HOUR = STORY_HOUR_MS, DAY = 24 * HOUR };
+constexpr int BULK = 200;
+constexpr int MINUTE = STORY_MINUTE_MS;
+constexpr int HOUR = STORY_HOUR_MS;
+constexpr int DAY = 24 * HOUR;
 
 static bool is_ready(struct world *world, unsigned node)
 {
-    struct text reason = {0};
+    struct text reason = {};
     bool is = world_is_ready(world, node, &reason);
 
     text_clear(&reason);
@@ -104,7 +107,7 @@ STORY(lossy_peer_is_waited_for, .seeds = 3)
     assert_true(!is_ready(world, 0) && story_have(world, 0, 2) == 0);
     world_run(world, 3 * MINUTE);
     assert_true(is_ready(world, 0)); /* No member keeps it waiting for ever. */
-    world_set_tap(world, NULL, NULL);
+    world_set_tap(world, nullptr, nullptr);
     story_end(story);
 }
 
@@ -246,7 +249,7 @@ STORY(view_says_when_it_is_complete, .seeds = 2)
     if (!is_empty)
         story_puts(world, 0, "x");
     world_isolate(world, 0);
-    assert_int_equal(gossip_view_open(world_gossip(world, world_add(world)), "", NULL, &view),
+    assert_int_equal(gossip_view_open(world_gossip(world, world_add(world)), "", nullptr, &view),
                      GOSSIP_OK);
     assert_string_equal(changes_of(view), "");
     world_run(world, MINUTE);
@@ -262,7 +265,7 @@ STORY(view_says_when_it_is_complete, .seeds = 2)
 
 static void put(struct world *world, unsigned node, const char *text, uint64_t ttl_ms)
 {
-    struct gossip_publication publication = story_put_of(text, NULL);
+    struct gossip_publication publication = story_put_of(text, nullptr);
 
     publication.ttl_ms = ttl_ms;
     assert_int_equal(world_tell_with(world, node, &publication), GOSSIP_OK);
@@ -276,12 +279,12 @@ STORY(view_skips_renewals, .seeds = 1)
         uint64_t ttl_ms;
         const char *changes;
     } rows[] = {{"a", HOUR, "RKC"}, {"a", HOUR, "C"}, {"b", HOUR, "KC"},
-                {"b", 0, "KC"},     {"bb", 0, "KC"},  {NULL, 0, "KC"},
-                {NULL, 0, "C"},     {"", 0, "KC"},    {"", 0, "C"}};
+                {"b", 0, "KC"},     {"bb", 0, "KC"},  {nullptr, 0, "KC"},
+                {nullptr, 0, "C"},  {"", 0, "KC"},    {"", 0, "C"}};
     struct world *world = story_begin(story, 2);
     struct gossip_view *view;
 
-    assert_int_equal(gossip_view_open(world_gossip(world, 0), "", NULL, &view), GOSSIP_OK);
+    assert_int_equal(gossip_view_open(world_gossip(world, 0), "", nullptr, &view), GOSSIP_OK);
     gossip_view_skip_renewals(view);
     for (unsigned i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         put(world, i % 2, rows[i].text, rows[i].ttl_ms);
@@ -307,9 +310,9 @@ static unsigned count_deletes(struct world *world, unsigned node)
     unsigned count = 0;
     int found;
 
-    assert_int_equal(gossip_reader_open(world_gossip(world, node), NULL, &reader), GOSSIP_OK);
+    assert_int_equal(gossip_reader_open(world_gossip(world, node), nullptr, &reader), GOSSIP_OK);
     while ((found = gossip_reader_next(reader, &event)) == 1)
-        count += event.data == NULL;
+        count += event.data == nullptr;
     assert_int_equal(found, 0);
     gossip_reader_close(reader);
     return count;
@@ -477,7 +480,7 @@ STORY(line_gets_ready_without_its_source, .seeds = 4)
 STORY(own_former_key_is_no_member, .stores = ON_SQLITE)
 {
     struct world *world = story_begin_with(story, 2, &(struct world_options){.stopped = true});
-    struct text reason = {0};
+    struct text reason = {};
 
     world_configure(world, 1, "keep = 1\n");
     world_start(world, 1);

@@ -57,7 +57,7 @@ static struct world *begin(struct story *story, unsigned nodes)
 static void end(struct story *story)
 {
     gossip_cluster_destroy(renewed);
-    renewed = NULL;
+    renewed = nullptr;
     story_end(story);
 }
 
@@ -74,7 +74,7 @@ static void wake(struct world *world, unsigned node)
 
 static void evicts(struct world *world, unsigned node, unsigned victim)
 {
-    assert_int_equal(gossip_evict(world_gossip(world, node), key_of(world, victim), NULL),
+    assert_int_equal(gossip_evict(world_gossip(world, node), key_of(world, victim), nullptr),
                      GOSSIP_OK);
     wake(world, node);
 }
@@ -136,7 +136,7 @@ static size_t alarms(struct world *world, unsigned node)
     size_t count = 0;
 
     while (gossip_alarm_get(world_gossip(world, node), count, &record) == GOSSIP_OK)
-        assert_int_equal(gossip_alarm_get(world_gossip(world, node), count++, NULL), GOSSIP_OK);
+        assert_int_equal(gossip_alarm_get(world_gossip(world, node), count++, nullptr), GOSSIP_OK);
     return count;
 }
 
@@ -151,7 +151,7 @@ static bool has_new_secret(struct world *world, unsigned node)
     const struct keyring_entry *entry =
         keyring_find(&world_gossip(world, node)->node->keyring, &renewed->renewal);
 
-    return entry != NULL && entry->has_secret;
+    return entry != nullptr && entry->has_secret;
 }
 
 /* The lost node and the lagging one hear only each other. */
@@ -260,7 +260,7 @@ STORY(thief_raises_alarm, .seeds = 2)
     restart(world, 4);
     assert_int_equal(alarms(world, OPERATOR), 2);
     assert_int_equal(alarms(world, 4), 2);
-    assert_int_equal(gossip_alarms_dismiss(world_gossip(world, OPERATOR), NULL), 1);
+    assert_int_equal(gossip_alarms_dismiss(world_gossip(world, OPERATOR), nullptr), 1);
     wake(world, OPERATOR);
     world_run(world, STORY_MINUTE_MS);
     restart(world, OPERATOR);
@@ -280,7 +280,7 @@ STORY(fresh_record_hides_no_older_one, .seeds = 1)
 {
     struct world *world = begin(story, 3);
     struct signer thief = identity_signer(world_identity(world, LOST));
-    uint8_t keys[2][GOSSIP_KEY_SIZE] = {{0}};
+    uint8_t keys[2][GOSSIP_KEY_SIZE] = {{}};
     struct eviction late;
 
     world_stop(world, LOST);
@@ -361,7 +361,7 @@ STORY(left_node_reads_nothing_new, .stores = ON_SQLITE)
     world_run(world, 10 * STORY_MINUTE_MS);
     gossip = world_gossip(world, LOST);
     assert_int_equal(story_have(world, LOST, OPERATOR), 2);
-    assert_int_equal(gossip_evict(gossip, key_of(world, VICTIM), NULL), GOSSIP_ERR_LEFT);
+    assert_int_equal(gossip_evict(gossip, key_of(world, VICTIM), nullptr), GOSSIP_ERR_LEFT);
     assert_int_equal(gossip_remove(gossip, key_of(world, VICTIM), 1, world->cluster),
                      GOSSIP_ERR_LEFT);
     assert_int_equal(gossip_admit(gossip, key_of(world, VICTIM), world->cluster), GOSSIP_ERR_LEFT);
@@ -390,7 +390,7 @@ STORY(restored_node_is_told_that_it_has_left, .stores = ON_SQLITE)
     world_stop(world, OPERATOR);
     restart(world, LOST);
     gossip = world_gossip(world, LOST);
-    assert_int_equal(story_try_put(world, LOST, "too late", NULL), GOSSIP_ERR_LEFT);
+    assert_int_equal(story_try_put(world, LOST, "too late", nullptr), GOSSIP_ERR_LEFT);
     assert_int_equal(story_have(world, LOST, OPERATOR), 1);
     assert_int_equal(host_departure(gossip).seq, 2);
     assert_int_equal(gossip_received_directly_by(gossip, host_departure(gossip)), 1);
@@ -417,11 +417,12 @@ STORY(small_right, .seeds = 1, .is_dear = true)
     world_start(world, small);
     story_meet(world);
     gossip = world_gossip(world, small);
-    assert_int_equal(gossip_evict(gossip, key_of(world, guest), NULL), GOSSIP_ERR_PERMISSION);
-    assert_int_equal(gossip_remove(gossip, key_of(world, VICTIM), 1, NULL), GOSSIP_ERR_PERMISSION);
+    assert_int_equal(gossip_evict(gossip, key_of(world, guest), nullptr), GOSSIP_ERR_PERMISSION);
+    assert_int_equal(gossip_remove(gossip, key_of(world, VICTIM), 1, nullptr),
+                     GOSSIP_ERR_PERMISSION);
     /* A thief does not ask. */
     signer = identity_signer(identity);
-    eviction_make(world->crypto, &signer, key_of(world, VICTIM), NULL, 0, &eviction);
+    eviction_make(world->crypto, &signer, key_of(world, VICTIM), nullptr, 0, &eviction);
     assert_int_equal(own_records_take(world_gossip(world, OPERATOR), eviction.bytes, eviction.size),
                      GOSSIP_ERR_LIMIT);
     eviction_make_removal(world->crypto, &signer, key_of(world, VICTIM), 1, &eviction);
@@ -466,7 +467,7 @@ STORY(no_key_lifts_its_own_expiry, .seeds = 1)
 /* They fill many pages, so the taker finds only late that it may take the floor. */
 STORY(floor_with_made_up_authors, .seeds = 2)
 {
-    enum { MADE_UP = 3000 };
+    constexpr int MADE_UP = 3000;
     struct world *world = begin(story, 2);
     struct gossip_node *giver = world_gossip(world, OPERATOR)->node;
     const struct gossip_retention all = {.size = sizeof(all), .prunes_unread = true};
@@ -476,7 +477,7 @@ STORY(floor_with_made_up_authors, .seeds = 2)
 
     evicts(world, OPERATOR, LOST);
     for (uint32_t i = 1, number; i <= MADE_UP; i++) {
-        uint8_t epoch[GOSSIP_EPOCH_SIZE] = {0};
+        uint8_t epoch[GOSSIP_EPOCH_SIZE] = {};
 
         put_fixed(epoch, i, 4);
         assert_int_equal(cuts_add_author(giver, key_of(world, LOST), epoch, &number), GOSSIP_OK);
@@ -522,7 +523,7 @@ static void thief_tries(struct world *world, unsigned victim)
     world_stop(world, LOST);
     assert_true(story_restore_unnoticed(world, LOST));
     world_start(world, LOST);
-    assert_int_equal(gossip_remove(world_gossip(world, LOST), key_of(world, victim), 1, NULL),
+    assert_int_equal(gossip_remove(world_gossip(world, LOST), key_of(world, victim), 1, nullptr),
                      GOSSIP_OK);
     wake(world, LOST);
     world_publish(world, LOST, "stolen", 6);
@@ -567,17 +568,17 @@ STORY(thief_after_the_wait, .stores = ON_SQLITE)
     records = gossip_signed_count(world_gossip(world, OPERATOR));
     written = story_have(world, OPERATOR, OPERATOR);
     draw_network(world, nodes, false);
-    if (renewed != NULL)
+    if (renewed != nullptr)
         stranger = add_with(world, world->cluster);
     for (unsigned i = 0; i < 4; i++) {
         thief_tries(world, nodes - 1);
         story_tells(world, OPERATOR, "after");
         churn(world, nodes);
         assert_int_equal(story_have(world, LOST, OPERATOR), written);
-        assert_false(renewed != NULL && has_new_secret(world, LOST));
+        assert_false(renewed != nullptr && has_new_secret(world, LOST));
     }
     world_run(world, STORY_MINUTE_MS);
-    if (renewed != NULL)
+    if (renewed != nullptr)
         assert_null(strstr(story_log(world, stranger), "after"));
     for (unsigned i = LAGGING; i < nodes; i++) {
         assert_int_equal(gossip_signed_count(world_gossip(world, i)), records);
@@ -586,7 +587,7 @@ STORY(thief_after_the_wait, .stores = ON_SQLITE)
     }
     /* A new node gets all records in no order, and is not alarmed. */
     world_stop(world, LOST);
-    stranger = add_with(world, renewed != NULL ? renewed : world->cluster);
+    stranger = add_with(world, renewed != nullptr ? renewed : world->cluster);
     world_run(world, 2 * STORY_MINUTE_MS);
     assert_int_equal(alarms(world, stranger), 0);
     end(story);

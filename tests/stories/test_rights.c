@@ -108,7 +108,8 @@ static void open_epoch(struct world *world)
 STORY(writes_are_taken_back_in_all_epochs, .stores = ON_SQLITE)
 {
     struct world *world = story_begin_with(story, 3, &(struct world_options){.unchecked = true});
-    struct gossip_publication puts[] = {story_put_of("good", NULL), story_put_of("bad", NULL)};
+    struct gossip_publication puts[] = {story_put_of("good", nullptr),
+                                        story_put_of("bad", nullptr)};
     struct gossip_dot last;
     unsigned node;
 

@@ -15,7 +15,7 @@
 STORY(more_authors_than_a_list_shows, .seeds = 1, .is_dear = true)
 {
     const unsigned nodes = story_is_short() ? 40 : 60;
-    struct world_options none = {0};
+    struct world_options none = {};
     struct world *world = story_begin_with(story, nodes, &none);
 
     assert_true(world_run_until(world, story_in_step, 600 * STORY_SECOND_MS));
@@ -47,7 +47,7 @@ STORY(late_joiner, .seeds = 1, .is_dear = true)
     assert_true(world_run_until(world, world_agrees, 300 * STORY_SECOND_MS));
     stats = story_stats(world, 2);
     assert_true(stats.bytes_received > 2 * 65536); /* It is more than one window of an answer. */
-    assert_int_equal(gossip_verify(world_gossip(world, 2), NULL, NULL, NULL), 0);
+    assert_int_equal(gossip_verify(world_gossip(world, 2), nullptr, nullptr, nullptr), 0);
     story_end(story);
 }
 
@@ -55,7 +55,8 @@ STORY(late_joiner, .seeds = 1, .is_dear = true)
  * again. */
 STORY(large_bodies_over_a_bad_network, .seeds = 1)
 {
-    enum { BODIES = 40, SIZE = 60000 };
+    constexpr int BODIES = 40;
+    constexpr int SIZE = 60000;
     static const struct virtual_link link = {.latency_ms = 1, .jitter_ms = 59, .loss_ppm = 100000};
     static char text[SIZE + 1];
     struct world *world = story_begin(story, 2);
@@ -73,7 +74,7 @@ STORY(large_bodies_over_a_bad_network, .seeds = 1)
 STORY(slow_network, .seeds = 5)
 {
     static const struct virtual_link link = {.latency_ms = 500, .jitter_ms = 9500};
-    struct world_options none = {0};
+    struct world_options none = {};
     struct world *world = story_begin_with(story, 3, &none);
 
     virtual_network_set_default(world_network(world), &link);
@@ -87,7 +88,7 @@ STORY(slow_network, .seeds = 5)
 STORY(long_path, .seeds = 5)
 {
     static const struct virtual_link link = {.latency_ms = 5000, .jitter_ms = 200};
-    struct world_options none = {0};
+    struct world_options none = {};
     struct world *world = story_begin_with(story, 2, &none);
 
     virtual_network_set_default(world_network(world), &link);
@@ -100,8 +101,8 @@ STORY(long_path, .seeds = 5)
 /* Only the first node reaches everybody, from the start: what others say goes through it. */
 STORY(hub_from_the_start, .seeds = 5)
 {
-    enum { NODES = 6 };
-    struct world_options none = {0};
+    constexpr int NODES = 6;
+    struct world_options none = {};
     struct world *world = story_begin_with(story, NODES, &none);
 
     story_part_all(world);
@@ -119,7 +120,7 @@ STORY(hub_from_the_start, .seeds = 5)
 STORY(all_meet_at_once, .seeds = 1, .is_dear = true)
 {
     const unsigned nodes = story_is_short() ? 40 : 80;
-    struct world_options none = {0};
+    struct world_options none = {};
     struct world *world = story_begin_with(story, nodes, &none);
     struct virtual_network_stats stats;
 
@@ -135,7 +136,7 @@ STORY(all_meet_at_once, .seeds = 1, .is_dear = true)
  */
 STORY(catching_up, .seeds = 1, .is_dear = true)
 {
-    enum { SIZE = 1000 };
+    constexpr int SIZE = 1000;
     const unsigned events = story_is_short() ? 1000 : 8000;
     static const struct {
         struct virtual_link link;
@@ -194,7 +195,8 @@ static int read_counted(struct gossip_store *store, uint32_t author, uint64_t fi
 /* What a node reads to answer grows with what it sends, and not with how many authors wait. */
 STORY(serving_many_authors, .seeds = 1, .is_dear = true)
 {
-    enum { AUTHORS = 16, LATE = AUTHORS };
+    constexpr int AUTHORS = 16;
+    constexpr int LATE = AUTHORS;
     const unsigned each = story_is_short() ? 300 : 1000;
     /* The checker would read them too. */
     const struct world_options options = {.examine_every = UINT64_MAX};

@@ -22,15 +22,13 @@
 #include "gossip/library/service.h"
 #include "gossip/base/splitmix.h"
 
-enum {
-    SCHEDULES = 250,
-    NODES_MAX = 5,
-    EVILS_MAX = 2,
-    AUTHORS_MAX = 3,
-    BRANCHES_MAX = 4,
-    NAMED_MAX = NODES_MAX + AUTHORS_MAX + 1,
-    AGREE_MS = 600000,
-};
+constexpr int SCHEDULES = 250;
+constexpr int NODES_MAX = 5;
+constexpr int EVILS_MAX = 2;
+constexpr int AUTHORS_MAX = 3;
+constexpr int BRANCHES_MAX = 4;
+constexpr int NAMED_MAX = NODES_MAX + AUTHORS_MAX + 1;
+constexpr int AGREE_MS = 600000;
 
 /* A branch, and whom it has named: by the order of their numbers. */
 struct bad_branch {
@@ -95,7 +93,7 @@ static const struct author *author_at(struct schedule *schedule, unsigned node, 
     const struct authors *authors = &inside(schedule, node)->authors;
     uint32_t number = authors_find(authors, id);
 
-    return number == NO_AUTHOR ? NULL : authors->items[number];
+    return number == NO_AUTHOR ? nullptr : authors->items[number];
 }
 
 /* ---- Members gone bad. ---- */
@@ -246,7 +244,7 @@ static void push(struct schedule *schedule)
     if (last == 0 || !is_up(schedule, node))
         return;
     there = author_at(schedule, node, chain->id);
-    if (there != NULL && there->tail.seq < last && happens(schedule, 60))
+    if (there != nullptr && there->tail.seq < last && happens(schedule, 60))
         first = there->tail.seq + 1;
     else if (happens(schedule, 20))
         first = 1 + below(schedule, last);
@@ -257,7 +255,7 @@ static void push(struct schedule *schedule)
 
         if (end > last)
             end = last;
-        evil_push(author->evil, node, chain, first, end, NULL);
+        evil_push(author->evil, node, chain, first, end, nullptr);
         first = end + 1;
     }
 }
@@ -367,7 +365,7 @@ static void evict(struct schedule *schedule)
         return;
     qsort(last, count, sizeof(*last), compare_last);
     eviction_make(gossip_crypto_sodium(),
-                  &(struct signer){evil->cluster, NULL, world_cluster(schedule->world)->secret},
+                  &(struct signer){evil->cluster, nullptr, world_cluster(schedule->world)->secret},
                   evil->key, last, count, &eviction);
     give_record(schedule, node, eviction.id, eviction.bytes, eviction.size);
     covered.evictions++;
@@ -465,10 +463,11 @@ static void print_all(struct schedule *schedule)
             for (size_t k = 0; k < author->branch_count; k++)
                 printf(" %zu", author->branches[k].chain.count);
             printf(")");
-            if (there != NULL)
+            if (there != nullptr)
                 printf(": cut %" PRIu64 " by %s, have %" PRIu64 ", stored %" PRIu64
                        ", tail %" PRIu64 ", refused %" PRIu64 "%s, waits for seq %" PRIu64,
-                       there->stored.cut, there->proof != NULL ? "a proof" : "an eviction if any",
+                       there->stored.cut,
+                       there->proof != nullptr ? "a proof" : "an eviction if any",
                        author_have(there), there->stored.have, there->tail.seq, there->refused,
                        there->blocked ? ", blocked" : "", there->waits_seq);
             printf("\n");
@@ -476,9 +475,8 @@ static void print_all(struct schedule *schedule)
     }
 }
 
-static void print_fault(void *context, const char *line)
+static void print_fault(void *, const char *line)
 {
-    (void)context;
     printf("verify: %s\n", line);
 }
 
@@ -503,7 +501,7 @@ static void check(struct schedule *schedule)
         struct gossip_stats stats = story_stats(schedule->world, i);
 
         expect(schedule,
-               gossip_verify(world_gossip(schedule->world, i), print_fault, NULL, NULL) ==
+               gossip_verify(world_gossip(schedule->world, i), print_fault, nullptr, nullptr) ==
                    GOSSIP_OK,
                "a store does not verify");
         covered.contested += stats.contested;
@@ -515,7 +513,7 @@ static void check(struct schedule *schedule)
         for (unsigned j = 0; j < schedule->nodes; j++) {
             const struct author *there = author_at(schedule, j, id);
 
-            if (there == NULL)
+            if (there == nullptr)
                 continue;
             if (cut == 0 && there->stored.cut != 0)
                 cut = there->stored.cut;
@@ -592,16 +590,15 @@ static void tell(uint64_t seed)
     end(&schedule);
 }
 
-static void any_schedule(void **state)
+static void any_schedule(void **)
 {
     const char *only = getenv("GOSSIP_TEST_SEED");
     const char *count = getenv("GOSSIP_TEST_SEEDS");
-    uint64_t first = only == NULL ? 1 : strtoull(only, NULL, 10);
-    uint64_t last = only != NULL ? first : SCHEDULES;
+    uint64_t first = only == nullptr ? 1 : strtoull(only, nullptr, 10);
+    uint64_t last = only != nullptr ? first : SCHEDULES;
 
-    (void)state;
-    if (only == NULL && count != NULL)
-        last = strtoull(count, NULL, 10);
+    if (only == nullptr && count != nullptr)
+        last = strtoull(count, nullptr, 10);
     for (uint64_t seed = first; seed <= last; seed++)
         tell(seed);
     printf("%" PRIu64 " schedules, %" PRIu64 " actions: %" PRIu64 " bad events on %" PRIu64
@@ -620,5 +617,5 @@ int main(void)
         cmocka_unit_test(any_schedule),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

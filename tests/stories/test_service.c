@@ -52,16 +52,15 @@ static bool only_asks(const struct gossip *gossip, const struct gossip_datagram 
 }
 
 /* Whenever anything is told, the node's clock is what its disk says. */
-static bool check_durable(void *context, unsigned from, unsigned to,
+static bool check_durable(void *context, unsigned from, unsigned,
                           const struct gossip_datagram *datagram)
 {
     struct world *world = context;
     struct gossip_store *store = world_store(world, from);
     const struct gossip_vclock *clock;
-    struct stored_clock stored = {{0}};
+    struct stored_clock stored = {{}};
 
-    (void)to;
-    if (world_gossip(world, from) == NULL || /* It is being made. */
+    if (world_gossip(world, from) == nullptr || /* It is being made. */
         only_asks(world_gossip(world, from), datagram))
         return false;
     clock = gossip_clock(world_gossip(world, from));
@@ -75,7 +74,7 @@ STORY(nothing_is_sent_before_it_is_committed, .seeds = 5)
 {
     static const struct virtual_link link = {
         .jitter_ms = 50, .loss_ppm = 200000, .duplicate_ppm = 200000};
-    struct world_options none = {0};
+    struct world_options none = {};
     struct world *world = story_begin_with(story, 4, &none);
     struct splitmix lots = {story->seed};
 
@@ -141,7 +140,7 @@ static void show(void *context, unsigned node, const struct gossip_event *event)
 STORY(payload_limits, .seeds = 2)
 {
     struct world *world = story_begin(story, 2);
-    struct shown shown = {0};
+    struct shown shown = {};
     uint64_t ticket;
 
     memset(payload, 0xa5, sizeof(payload));
@@ -149,7 +148,7 @@ STORY(payload_limits, .seeds = 2)
     assert_int_equal(gossip_publish(world_gossip(world, 0), payload, sizeof(payload), &ticket),
                      GOSSIP_ERR_LIMIT);
     assert_true(world_publish(world, 0, payload, sizeof(payload) - 1));
-    assert_true(world_publish(world, 0, NULL, 0));
+    assert_true(world_publish(world, 0, nullptr, 0));
     world_run(world, 20 * STORY_SECOND_MS);
     assert_int_equal(shown.count, 2);
     assert_int_equal(shown.sizes[0], sizeof(payload) - 1);
@@ -157,19 +156,15 @@ STORY(payload_limits, .seeds = 2)
     story_end(story);
 }
 
-static bool count_datagram(void *context, unsigned from, unsigned to,
-                           const struct gossip_datagram *datagram)
+static bool count_datagram(void *context, unsigned from, unsigned, const struct gossip_datagram *)
 {
-    (void)to;
-    (void)datagram;
     if (from == 0)
         ++*(uint64_t *)context;
     return false;
 }
 
-static void note_freed(void *context, uint64_t time_ms, const char *line)
+static void note_freed(void *context, uint64_t, const char *line)
 {
-    (void)time_ms;
     if (strncmp(line, "n1 notices: disk-freed", strlen("n1 notices: disk-freed")) == 0)
         ++*(unsigned *)context;
 }
@@ -314,14 +309,14 @@ STORY(store_of_another, .stores = IN_MEMORY)
         .time = gossip_system_time(),
         .identity = world_identity(world, 1),
     };
-    struct gossip *gossip = NULL;
+    struct gossip *gossip = nullptr;
 
     story_tells(world, 0, "x");
     world_kill(world, 0, VIRTUAL_DAMAGE_NONE);
     options.store = world_store(world, 0);
     assert_int_equal(gossip_create(&options, &gossip), GOSSIP_ERR_FOREIGN);
     assert_null(gossip);
-    options.identity = NULL;
+    options.identity = nullptr;
     assert_int_equal(gossip_create(&options, &gossip), GOSSIP_ERR_INVALID);
     world_start(world, 0);
     assert_string_equal(story_clock(world, 0), "{n1:1}");
@@ -372,9 +367,8 @@ struct set_time {
     uint64_t wall_ms;
 };
 
-static uint64_t set_monotonic_ms(struct gossip_time *time)
+static uint64_t set_monotonic_ms(struct gossip_time *)
 {
-    (void)time;
     return 1000;
 }
 
@@ -383,9 +377,8 @@ static uint64_t set_wall_ms(struct gossip_time *time)
     return ((struct set_time *)time)->wall_ms;
 }
 
-static int set_random(struct gossip_time *time, uint8_t *buffer, size_t size)
+static int set_random(struct gossip_time *, uint8_t *buffer, size_t size)
 {
-    (void)time;
     return gossip_system_time()->ops->random(gossip_system_time(), buffer, size);
 }
 
@@ -428,9 +421,9 @@ static int show_store(void *context, gossip_record_visit *visit, void *visit_con
 
 /* A clock that was ten years ahead is put right: events bear the right time from then on, the node
  * tells of its stamps, once and at each start, and a store that is built anew has them right. */
-static void test_stamps_ahead(void **state)
+static void test_stamps_ahead(void **)
 {
-    enum { YEARS = 10 };
+    constexpr int YEARS = 10;
     const uint64_t now = UINT64_C(1767323045678);
     const uint64_t ahead = UINT64_C(31536000000) * YEARS;
     struct set_time time = {{&set_time_ops}, now + ahead};
@@ -441,7 +434,6 @@ static void test_stamps_ahead(void **state)
     struct gossip_event event;
     struct gossip *gossip;
 
-    (void)state;
     assert_int_equal(gossip_cluster_create(gossip_system_time(), &cluster), GOSSIP_OK);
     assert_int_equal(gossip_identity_create(cluster, "n1", 0, gossip_system_time(), &identity),
                      GOSSIP_OK);
@@ -467,7 +459,7 @@ static void test_stamps_ahead(void **state)
     gossip_destroy(gossip);
 
     gossip = open_gossip(stores[1], &time, identity);
-    assert_int_equal(gossip_recover(gossip, show_store, stores[0], NULL, NULL, &recovered),
+    assert_int_equal(gossip_recover(gossip, show_store, stores[0], nullptr, nullptr, &recovered),
                      GOSSIP_OK);
     assert_int_equal(recovered.events, 4);
     gossip_destroy(gossip);
@@ -485,7 +477,7 @@ static void test_stamps_ahead(void **state)
 }
 
 /* Without a network, a run with nothing to do repeats nothing of the one before. */
-static void test_runs_with_nothing_to_do(void **state)
+static void test_runs_with_nothing_to_do(void **)
 {
     struct set_time time = {{&set_time_ops}, UINT64_C(1767323045678)};
     struct gossip_cluster *cluster;
@@ -496,7 +488,6 @@ static void test_runs_with_nothing_to_do(void **state)
     struct gossip *gossip;
     uint64_t ticket;
 
-    (void)state;
     assert_int_equal(gossip_memory_open(&store), 0);
     assert_int_equal(gossip_cluster_create(gossip_system_time(), &cluster), 0);
     assert_int_equal(gossip_identity_create(cluster, "a", 0, gossip_system_time(), &identity), 0);

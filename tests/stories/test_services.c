@@ -20,7 +20,11 @@
 #include "gossip/values/key_index.h"
 #include "gossip/view.h"
 
-enum { NODES = 5, KEYS = 12, PUTS_MAX = 400, TEXT_SIZE = 512, ID_SIZE = 33, PATIENCE_MS = 600000 };
+constexpr int NODES = 5;
+constexpr int KEYS = 12;
+constexpr int PUTS_MAX = 400;
+constexpr int TEXT_SIZE = 512;
+constexpr int ID_SIZE = 33;
 
 struct program {
     struct gossip_view *view;
@@ -48,8 +52,8 @@ static void close_program(struct program *program)
 {
     gossip_view_close(program->view);
     gossip_reader_close(program->reader);
-    program->view = NULL;
-    program->reader = NULL;
+    program->view = nullptr;
+    program->reader = nullptr;
 }
 
 static struct world *begin(struct story *story, unsigned nodes)
@@ -119,7 +123,7 @@ static void put(struct world *world, unsigned node, unsigned number, uint64_t tt
         put.once = text;
         put.once_size = strlen(text);
     }
-    puts_made[put_count++] = (struct put){0};
+    puts_made[put_count++] = (struct put){};
     world_publish_with(world, node, &put);
     world_run(world, 1);
 }
@@ -129,7 +133,7 @@ static unsigned number_in(const uint8_t *data, size_t size)
     char text[16];
 
     snprintf(text, sizeof(text), "%.*s", (int)size, data);
-    return (unsigned)strtoul(text, NULL, 10);
+    return (unsigned)strtoul(text, nullptr, 10);
 }
 
 /* ---- The program. ---- */
@@ -140,16 +144,16 @@ static struct program *program_of(struct world *world, unsigned node)
     struct program *program = &programs[node];
     struct gossip *gossip = world_gossip(world, node);
 
-    if (program->reader != NULL && program->reader->gossip == NULL)
+    if (program->reader != nullptr && program->reader->gossip == nullptr)
         close_program(program);
-    if (gossip == NULL)
-        return NULL;
-    if (program->reader == NULL) {
+    if (gossip == nullptr)
+        return nullptr;
+    if (program->reader == nullptr) {
         memset(program->is_shown, 0, sizeof(program->is_shown));
         memcpy(program->copy, program->saved, sizeof(program->copy));
         assert_int_equal(gossip_reader_open(gossip, program->cursor, &program->reader), GOSSIP_OK);
         assert_int_equal(gossip_view_open(gossip, "k",
-                                          *program->view_cursor ? program->view_cursor : NULL,
+                                          *program->view_cursor ? program->view_cursor : nullptr,
                                           &program->view),
                          GOSSIP_OK);
         if (node % 2 == 1)
@@ -161,13 +165,13 @@ static struct program *program_of(struct world *world, unsigned node)
 static void take_change(struct program *program, const struct gossip_change *change)
 {
     if (change->kind == GOSSIP_CHANGE_KEY) {
-        unsigned number = (unsigned)strtoul(change->key + 1, NULL, 10);
+        unsigned number = (unsigned)strtoul(change->key + 1, nullptr, 10);
 
         assert_true(change->key[0] == 'k' && !program->is_shown[number]);
         program->is_shown[number] = true;
         add_values(change->values, program->copy[number]);
-        assert_int_equal(change->data == NULL, program->copy[number][0] == '\0');
-        assert_true(change->data == NULL ||
+        assert_int_equal(change->data == nullptr, program->copy[number][0] == '\0');
+        assert_true(change->data == nullptr ||
                     memcmp(change->data, program->copy[number], change->data_size) == 0);
     } else if (change->kind != GOSSIP_CHANGE_BUSY) {
         memset(program->is_shown, 0, sizeof(program->is_shown));
@@ -201,7 +205,7 @@ static void view(struct world *world, unsigned node, unsigned most)
     struct gossip_change change = {.size = sizeof(change)};
     int found = 1;
 
-    if (program == NULL)
+    if (program == nullptr)
         return;
     for (; most > 0 && (found = gossip_view_next(program->view, &change)) == 1; most--)
         take_change(program, &change);
@@ -233,7 +237,7 @@ static void read_events(struct world *world, unsigned node, unsigned most)
     struct gossip_event event;
     int found;
 
-    if (program == NULL)
+    if (program == nullptr)
         return;
     for (; most > 0 && (found = gossip_reader_next(program->reader, &event)) != 0; most--) {
         if (found == GOSSIP_ERR_PRUNED) {
@@ -243,7 +247,7 @@ static void read_events(struct world *world, unsigned node, unsigned most)
             continue;
         }
         assert_int_equal(found, 1);
-        if (event.data != NULL)
+        if (event.data != nullptr)
             take_event(program, &event);
     }
     free(program->cursor);
@@ -468,7 +472,7 @@ STORY(ids_survive_a_restore, .stores = ON_SQLITE)
     assert_int_equal(gossip_reader_open(world_gossip(world, 1), programs[1].cursor, &reader),
                      GOSSIP_OK);
     while (gossip_reader_next(reader, &event) == 1)
-        events += event.supersedes != NULL;
+        events += event.supersedes != nullptr;
     gossip_reader_close(reader);
     assert_int_equal(events, 4);
     read_events(world, 1, UINT32_MAX);
@@ -506,7 +510,7 @@ static uint64_t published(struct world *world, unsigned nodes)
     uint64_t count = 0;
 
     for (unsigned i = 0; i < nodes; i++)
-        count += world_gossip(world, i) == NULL ? 0 : story_stats(world, i).published;
+        count += world_gossip(world, i) == nullptr ? 0 : story_stats(world, i).published;
     return count;
 }
 

@@ -16,11 +16,10 @@
 
 enum { OFFICE, NEIGHBOUR, TILL, NODES };
 
-enum {
-    EVENTS = 1000,
-    PAYLOAD_SIZE = 8000,
-    CARRIER_SIZE = 400, /* Above a digest, and below the small datagrams that follow losses. */
-};
+constexpr int EVENTS = 1000;
+constexpr int PAYLOAD_SIZE = 8000;
+/* Above a digest, and below the small datagrams that follow losses. */
+constexpr int CARRIER_SIZE = 400;
 
 enum trick { IS_AWAY, NEVER_SERVES, STOPS_AS_LEADER, THINS_AS_LEADER, TRICKS };
 
@@ -36,7 +35,7 @@ static bool withhold(void *context, unsigned from, unsigned to,
 {
     struct cheat *cheat = context;
 
-    cheat->has_led |= world_gossip(cheat->world, TILL)->node->sharing.leader != NULL;
+    cheat->has_led |= world_gossip(cheat->world, TILL)->node->sharing.leader != nullptr;
     if (from != NEIGHBOUR || to != TILL || datagram->size < CARRIER_SIZE ||
         (cheat->trick != NEVER_SERVES && !cheat->has_led))
         return false;
@@ -60,7 +59,7 @@ static uint64_t transfer_ms(struct story *story, enum trick trick)
     uint64_t begun_ms;
     uint64_t took_ms;
 
-    virtual_network_set_default(world_network(world), &(struct virtual_link){0});
+    virtual_network_set_default(world_network(world), &(struct virtual_link){});
     link_to_office(world, NEIGHBOUR, 1125000); /* Its line is a little better, so it leads. */
     link_to_office(world, TILL, 1000000);
     if (trick == IS_AWAY)
@@ -79,7 +78,7 @@ static uint64_t transfer_ms(struct story *story, enum trick trick)
         assert_true(world_publish(world, OFFICE, payload, sizeof(payload)));
     story_await(world, TILL, OFFICE, 1 + EVENTS);
     took_ms = world_now(world) - begun_ms;
-    world_set_tap(world, NULL, NULL);
+    world_set_tap(world, nullptr, nullptr);
     assert_int_equal(cheat.carriers > 0, trick != IS_AWAY);
     story_end(story);
     return took_ms;

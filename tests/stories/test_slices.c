@@ -16,7 +16,9 @@
 #include "store/sqlite/sqlite.h"
 #include "tests/support/story.h"
 
-enum { KIB = 1024, MIB = 1024 * KIB, NO_KEY = -1 };
+constexpr int KIB = 1024;
+constexpr int MIB = 1024 * KIB;
+constexpr int NO_KEY = -1;
 
 struct work {
     uint64_t bytes;
@@ -58,7 +60,7 @@ static void publish(struct world *world, unsigned node, int key, size_t size)
     assert_true(world_publish_with(world, node,
                                    &(struct gossip_publication){
                                        .size = sizeof(struct gossip_publication),
-                                       .key = key == NO_KEY ? NULL : name,
+                                       .key = key == NO_KEY ? nullptr : name,
                                        .data = payload,
                                        .data_size = size,
                                    }));
@@ -83,7 +85,7 @@ static struct work prune_now(struct world *world, uint64_t events)
 {
     const struct gossip_retention all = {.size = sizeof(all), .prunes_unread = true};
     struct gossip_pruned pruned = {.size = sizeof(pruned), .kept = GOSSIP_KEPT_FOR_NOW};
-    struct work most = {0};
+    struct work most = {};
 
     while (pruned.kept == GOSSIP_KEPT_FOR_NOW) {
         struct work before = work_so_far(world);
@@ -126,11 +128,11 @@ static void assert_kept_values_prove_themselves(struct world *world)
 {
     const struct gossip_node *node = world_gossip(world, 0)->node;
     const struct gossip_author_record *author = &node->authors.items[0]->stored;
-    struct kept_event kept = {0};
+    struct kept_event kept = {};
 
     assert_true(node->floor.marks.kept > 0);
     for (uint64_t i = 0; i < node->floor.marks.kept; i++) {
-        assert_int_equal(kept_next(kept_of(node), NULL, &kept), 1);
+        assert_int_equal(kept_next(kept_of(node), nullptr, &kept), 1);
         assert_int_equal(kept_get_links(kept_of(node), &kept), GOSSIP_OK);
         assert_true(proving_check(node, author->key, author->epoch, &kept.excerpt));
     }
@@ -182,7 +184,7 @@ STORY(small_puts_replace_large_values, .stores = ON_SQLITE, .seeds = 1)
 /* The store has each author's event at the floor, and a slice replaces it. */
 STORY(authors_with_large_events_at_the_floor, .stores = ON_SQLITE, .seeds = 1)
 {
-    enum { NODES = 6 };
+    constexpr int NODES = 6;
     struct world *world = begin(story, NODES);
 
     for (unsigned node = 0; node < NODES; node++)
@@ -211,7 +213,7 @@ STORY(authors_with_far_seals, .stores = ON_SQLITE, .seeds = 1)
         const struct gossip_event_record first = {.author = story_author(world, 0, i), .seq = 1};
 
         assert_false(raise_is_full(&raise));
-        assert_int_equal(raise_over(node, &raise, &first, &(struct frame){0}), GOSSIP_OK);
+        assert_int_equal(raise_over(node, &raise, &first, &(struct frame){}), GOSSIP_OK);
     }
     assert_true(raise_is_full(&raise));
     raise_clear(&raise);

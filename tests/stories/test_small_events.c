@@ -16,14 +16,13 @@
 #include "gossip/sync/send/uplink.h"
 #include "tests/campaign/site.h"
 
-enum {
-    NODES = 15,
-    MANY = 41,
-    OFFICE = 0,
-    WRITER = NODES - 1,
-    PAYLOAD_SIZE = 200,
-    CARRIER_SIZE = 400, /* A datagram with such an event is larger, and a digest is smaller. */
-};
+constexpr int NODES = 15;
+constexpr int MANY = 41;
+constexpr int OFFICE = 0;
+constexpr int WRITER = NODES - 1;
+constexpr int PAYLOAD_SIZE = 200;
+/* A datagram with such an event is larger, and a digest is smaller. */
+constexpr int CARRIER_SIZE = 400;
 
 static const struct virtual_access adsl = {.down = 2000 * ACCESS_KBIT,
                                            .up = 256 * ACCESS_KBIT,
@@ -39,7 +38,7 @@ static struct world *begin(struct story *story, const struct virtual_access *lin
 
     site_connect(world, line, line);
     world_stop(world, OFFICE);
-    virtual_network_set_access(world_network(world), OFFICE, &(struct virtual_access){0});
+    virtual_network_set_access(world_network(world), OFFICE, &(struct virtual_access){});
     world_start(world, OFFICE);
     for (unsigned i = 0; i < NODES && story->seed % 2 == 1; i++)
         world_gossip(world, i)->node->options.flags |= GOSSIP_ASK_VERSIONS;
@@ -83,7 +82,7 @@ static bool withhold(void *context, unsigned from, unsigned to,
     struct cheat *cheat = context;
     const struct gossip_node *writer = world_gossip(cheat->world, WRITER)->node;
 
-    if (cheat->forwarder == NODES && node_forwarder(writer) != NULL) {
+    if (cheat->forwarder == NODES && node_forwarder(writer) != nullptr) {
         cheat->forwarder = world_find_key(cheat->world, node_forwarder(writer)->certificate.key);
         if (cheat->other == cheat->forwarder)
             cheat->other = OFFICE;
@@ -115,7 +114,7 @@ static void tell_of_cheats(struct story *story, const struct virtual_access *lin
         if (way == DIES && cheat.withheld > 0)
             world_kill(world, cheat.forwarder, VIRTUAL_DAMAGE_NONE);
         world_run(world, end_ms - world_now(world));
-        world_set_tap(world, NULL, NULL);
+        world_set_tap(world, nullptr, nullptr);
         assert_int_not_equal(cheat.withheld, 0);
         if (count_lacking(world, seq) > 0)
             fail_msg("in way %d, %u nodes lack the event", way, count_lacking(world, seq));
@@ -223,10 +222,9 @@ STORY(program_sees_its_peers_in_step_again, .stores = IN_MEMORY, .seeds = 9,
     story_end(story);
 }
 
-static bool count_large(void *context, unsigned from, unsigned to,
+static bool count_large(void *context, unsigned from, unsigned,
                         const struct gossip_datagram *datagram)
 {
-    (void)to;
     *(unsigned *)context += from == MANY - 1 && datagram->size > 1000;
     return false;
 }
@@ -244,7 +242,7 @@ STORY(many_equal_shops_use_relays, .stores = IN_MEMORY, .seeds = 3,
       .then = judge_many_equal_shops_use_relays, .is_dear = true)
 {
     static const char payload[PAYLOAD_SIZE];
-    struct world *world = story_begin_with(story, MANY, &(struct world_options){0});
+    struct world *world = story_begin_with(story, MANY, &(struct world_options){});
     struct gossip_node *writer;
     unsigned copies = 0;
 
@@ -256,7 +254,7 @@ STORY(many_equal_shops_use_relays, .stores = IN_MEMORY, .seeds = 3,
     world_set_tap(world, count_large, &copies);
     assert_true(world_publish(world, MANY - 1, payload, sizeof(payload)));
     world_run(world, 2 * STORY_SECOND_MS);
-    world_set_tap(world, NULL, NULL);
+    world_set_tap(world, nullptr, nullptr);
     assert_true(copies >= 3);
     story_note(&large_copies, copies);
     story_end(story);

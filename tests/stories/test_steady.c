@@ -159,7 +159,7 @@ STORY(limit_sees_a_hurry_within_one_period, .stores = ON_SQLITE, .seed = 1, .is_
 
 STORY(limit_frees_room_for_the_next_compaction, .stores = ON_SQLITE, .seed = 1, .is_dear = true)
 {
-    enum { MANY_KEYS = 600 };
+    constexpr int MANY_KEYS = 600;
 
     begin_steady(story, "store-max = 8MiB\n");
     host_note_streams(world_gossip(world, WRITER), UINT64_MAX);
@@ -209,7 +209,7 @@ STORY(lasting_values_count_with_their_links, .stores = ON_SQLITE, .seed = 1)
 /* Slices give all these values their proofs before they free any room. */
 STORY(first_slices_keep_pace_and_fill_no_store, .stores = ON_SQLITE, .seed = 1)
 {
-    enum { MANY_KEYS = 2700 };
+    constexpr int MANY_KEYS = 2700;
 
     begin_steady(story, "store-max = 8MiB\n");
     while (node_of(WRITER)->floor.marks.passed < 2 * (uint64_t)MANY_KEYS) {
@@ -224,7 +224,7 @@ STORY(first_slices_keep_pace_and_fill_no_store, .stores = ON_SQLITE, .seed = 1)
 
 STORY(slices_take_no_history_without_writes, .stores = ON_SQLITE, .seed = 1, .is_dear = true)
 {
-    enum { MANY_KEYS = 2700 };
+    constexpr int MANY_KEYS = 2700;
     uint64_t passed;
 
     begin_steady(story, "store-max = 8MiB\nkeep = 30d\n");
@@ -258,7 +258,7 @@ STORY(ever_new_keys_keep_their_history, .stores = ON_SQLITE, .seed = 1, .is_dear
 /* These values take over half of the room once they are pruned, but no new keys come. */
 STORY(slices_begin_early_once_the_keys_are_loaded, .stores = ON_SQLITE, .seed = 1, .is_dear = true)
 {
-    enum { MANY_KEYS = 5200 };
+    constexpr int MANY_KEYS = 5200;
 
     begin_steady_with(story, 1, "", "store-max = 8MiB\n");
     write_some(MANY_KEYS, MANY_KEYS, 20, 500);
@@ -335,7 +335,7 @@ STORY(full_volume_ends_the_gathering, .stores = ON_SQLITE, .seed = 1)
 
 static bool writer_has_no_excuse(struct world *told)
 {
-    return host_find_outrun(world_gossip(told, WRITER)) == NULL;
+    return host_find_outrun(world_gossip(told, WRITER)) == nullptr;
 }
 
 STORY(both_ends_tell_of_a_writer_that_outruns_an_archive, .stores = ON_SQLITE, .seed = 1)
@@ -353,7 +353,7 @@ STORY(both_ends_tell_of_a_writer_that_outruns_an_archive, .stores = ON_SQLITE, .
         }
         if (why != OTHERS_BUILD_ON_IT)
             assert_int_equal(host_outruns_budget(world_gossip(world, WRITER)), why == HOLDS_BACK);
-        assert_int_equal(host_find_above_budget(world_gossip(world, ARCHIVE), true) != NULL,
+        assert_int_equal(host_find_above_budget(world_gossip(world, ARCHIVE), true) != nullptr,
                          why == OTHERS_BUILD_ON_IT);
         if (why == HOLDS_BACK) {
             /* The archive now takes nothing at all, which no budget explains. */

@@ -199,7 +199,7 @@ STORY(four_services)
         {2, "payment-completes", "{n1:2 n2:1 n3:1}"},
         {3, "order-creates", "{n1:2 n2:1 n3:1 n4:1}"},
     };
-    unsigned seqs[4] = {0};
+    unsigned seqs[4] = {};
 
     for (size_t i = 0; i < 5; i++) {
         story_tells(world, steps[i].node, steps[i].what);

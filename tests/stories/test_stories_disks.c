@@ -20,7 +20,7 @@
 #include "gossip/sync/recovery/amnesia.h"
 #include "gossip/format/datagram.h"
 
-enum { RESTARTS = 2000 };
+constexpr int RESTARTS = 2000;
 
 /* Power fails just before an operation of the disk, somewhere in three commits. What was
  * acknowledged is there, one more at most, and the next seq is fresh. */
@@ -75,13 +75,10 @@ struct sent {
     uint64_t count;
 };
 
-static bool count_sent(void *context, unsigned from, unsigned to,
-                       const struct gossip_datagram *datagram)
+static bool count_sent(void *context, unsigned from, unsigned, const struct gossip_datagram *)
 {
     struct sent *sent = context;
 
-    (void)to;
-    (void)datagram;
     sent->count += from == sent->from;
     return false;
 }
@@ -182,11 +179,10 @@ STORY(full_for_a_minute, .stores = ON_SQLITE)
     story_end(story);
 }
 
-static void count_full(void *context, uint64_t time_ms, const char *line)
+static void count_full(void *context, uint64_t, const char *line)
 {
     static const char notice[] = "n1 notices: disk-full";
 
-    (void)time_ms;
     if (strncmp(line, notice, sizeof(notice) - 1) == 0)
         ++*(unsigned *)context;
 }
@@ -783,9 +779,9 @@ STORY(floor_under_what_is_kept, .stores = ON_SQLITE)
     story_tells(world, 0, "two");
     story_meet(world);
     world_stop(world, 1);
-    assert_int_equal(
-        virtual_disk_open_store(node->disk, WORLD_STORE_NAME, GOSSIP_SQLITE_OPEN, NULL, 0, &store),
-        GOSSIP_OK);
+    assert_int_equal(virtual_disk_open_store(node->disk, WORLD_STORE_NAME, GOSSIP_SQLITE_OPEN,
+                                             nullptr, 0, &store),
+                     GOSSIP_OK);
     assert_int_equal(store->ops->load(store, take_author_with_events, &author), 0);
     assert_true(author.as.author.have == 2 && author.as.author.floor == 0);
     author.as.author.floor = 1;
@@ -800,10 +796,8 @@ STORY(floor_under_what_is_kept, .stores = ON_SQLITE)
     story_end(story);
 }
 
-static int refuse_side(struct gossip_store *store, const struct gossip_side *side)
+static int refuse_side(struct gossip_store *, const struct gossip_side *)
 {
-    (void)store;
-    (void)side;
     return GOSSIP_ERR_FULL;
 }
 
@@ -951,7 +945,7 @@ STORY(first_event_after_an_answer, .stores = ON_SQLITE)
  * machine id, or with none. That is an ordinary restart, with peers in reach and without. */
 STORY(container_made_anew, .stores = ON_SQLITE)
 {
-    enum { STARTS = 20 };
+    constexpr int STARTS = 20;
     struct world *world = story_begin(story, story->seed % 2 == 0 ? 1 : 2);
     bool is_cut_off = story->seed % 4 == 1;
 
@@ -975,10 +969,8 @@ STORY(container_made_anew, .stores = ON_SQLITE)
 
 /* ---- Riak's issue 679: https://github.com/basho/riak_kv/issues/679 ---- */
 
-enum {
-    RIAK_KEPT = 5, /* Events of n1 before its state was lost back to there, */
-    RIAK_LOST = 7, /* and after. */
-};
+constexpr int RIAK_KEPT = 5; /* Events of n1 before its state was lost back to there, */
+constexpr int RIAK_LOST = 7; /* and after. */
 
 static int save_one(void *context, const struct gossip_record *record)
 {
@@ -1003,7 +995,7 @@ static struct gossip_store *copy_memory(struct gossip_store *store)
 static void lose_state(struct story *story, bool by_copying)
 {
     struct world *world = story->world;
-    struct gossip_store *copy = NULL;
+    struct gossip_store *copy = nullptr;
 
     for (unsigned i = 0; i < RIAK_KEPT; i++)
         story_tells(world, 0, "kept");
@@ -1018,7 +1010,7 @@ static void lose_state(struct story *story, bool by_copying)
         story_tells(world, 0, "lost");
     story_meet(world);
     world_kill(world, 0, VIRTUAL_DAMAGE_NONE);
-    if (copy == NULL) {
+    if (copy == nullptr) {
         assert_true(by_copying ? world_copy_back(world, 0) : story_restore_unnoticed(world, 0));
         return;
     }
@@ -1336,7 +1328,7 @@ STORY(clone_is_put_away, .stores = ON_SQLITE)
     if (is_restored)
         assert_true(story_restore_unnoticed(world, 0));
     world_start(world, 0);
-    is_kept = strstr(story_log(world, 0), "copy") != NULL;
+    is_kept = strstr(story_log(world, 0), "copy") != nullptr;
     assert_int_equal(is_kept, !is_restored && failing == VIRTUAL_SYNC);
     world_stop(world, 0);
     world_start(world, 1);
@@ -1344,7 +1336,7 @@ STORY(clone_is_put_away, .stores = ON_SQLITE)
     assert_int_equal(world_agrees(world), !is_kept);
     world_start(world, 0);
     story_meet(world);
-    assert_int_equal(strstr(story_log(world, 1), "copy") != NULL, is_kept);
+    assert_int_equal(strstr(story_log(world, 1), "copy") != nullptr, is_kept);
     story_end(story);
 }
 

@@ -18,7 +18,7 @@
 #include "gossip/membership.h"
 #include "gossip/transport.h"
 
-enum { ABSENT = 5 * STORY_MINUTE_MS };
+constexpr int ABSENT = 5 * STORY_MINUTE_MS;
 
 static const struct gossip_retention nothing = {.size = sizeof(nothing)};
 
@@ -159,7 +159,7 @@ STORY(leaves, .seeds = 1)
         world_run(world, 10 * STORY_SECOND_MS);
         assert_int_equal(world_last_result(world, 4).dot.seq, 2);
         assert_int_equal(world_last_result(world, 4).repeated, i > 0);
-        assert_int_equal(story_try_put(world, 4, "too late", NULL), GOSSIP_ERR_LEFT);
+        assert_int_equal(story_try_put(world, 4, "too late", nullptr), GOSSIP_ERR_LEFT);
         if (i == 1)
             prunes_all(world, 4);
         restart(world, 4);
@@ -265,7 +265,7 @@ STORY(value_arrives_after_its_delete, .seeds = 2)
 {
     struct world *world = begin(story, 3, 0);
     const struct gossip_address from = world_address(world, 2);
-    struct held_page held = {0};
+    struct held_page held = {};
     struct gossip_pruned pruned;
     char value[751] = "";
 
@@ -281,7 +281,7 @@ STORY(value_arrives_after_its_delete, .seeds = 2)
     for (unsigned ms = 0; held.size == 0 && ms < ABSENT; ms += 10)
         world_run(world, 10);
     assert_int_not_equal(held.size, 0);
-    story_puts(world, 2, NULL);
+    story_puts(world, 2, nullptr);
     story_await(world, 0, 2, 1);
     world_ask_members(world, 0);
     world_run(world, 200);
@@ -289,14 +289,14 @@ STORY(value_arrives_after_its_delete, .seeds = 2)
     assert_int_equal(pruned.events, 1);
     assert_non_null(world_gossip(world, 0)->node->audits.present);
     story_inject(world, 0, &from, held.data, held.size);
-    world_set_tap(world, NULL, NULL);
+    world_set_tap(world, nullptr, nullptr);
     settle(world);
     end_with(story, "");
 }
 
 static void write_key(struct world *world, unsigned node, unsigned number, const char *text)
 {
-    struct gossip_publication put = story_put_of(text, NULL);
+    struct gossip_publication put = story_put_of(text, nullptr);
     char key[32];
 
     snprintf(key, sizeof(key), "shelf/%010u", number);
@@ -340,7 +340,7 @@ STORY(eviction_that_cuts_nothing_costs_little, .stores = IN_MEMORY, .seeds = 1, 
     world_set_tap(world, count_bytes, &bytes);
     assert_true(world_evict_by(world, 1, 0));
     settle(world);
-    world_set_tap(world, NULL, NULL);
+    world_set_tap(world, nullptr, nullptr);
     print_message("two minutes with an eviction: %u bytes\n", (unsigned)bytes);
     assert_in_range(bytes, 1, 30000);
     end_with(story, "");
@@ -351,7 +351,7 @@ STORY(eviction_that_cuts_nothing_costs_little, .stores = IN_MEMORY, .seeds = 1, 
  * and reads little else. */
 static void values_come_back_from_a_long_list(struct story *story)
 {
-    enum { KEYS = 2100 };
+    constexpr int KEYS = 2100;
     static const unsigned lost[][3] = {
         {0, 127, 508}, {509, 1016, KEYS - 1}, {1017, 1524, 1300}, {2032, 2033, 1525}};
     struct world *world = begin(story, 3, 0);
@@ -360,7 +360,7 @@ static void values_come_back_from_a_long_list(struct story *story)
     fill_keys(world, KEYS);
     world_isolate(world, 2);
     for (unsigned i = 0; i < 3; i++)
-        write_key(world, 1, lost[story->seed % 4][i], i == 1 ? NULL : "R");
+        write_key(world, 1, lost[story->seed % 4][i], i == 1 ? nullptr : "R");
     world_run(world, ABSENT);
     prunes_all(world, 0);
     world_retire(world, 1);
@@ -368,15 +368,14 @@ static void values_come_back_from_a_long_list(struct story *story)
     world_set_tap(world, count_bytes, &bytes);
     world_rejoin(world, 2);
     settle(world);
-    world_set_tap(world, NULL, NULL);
+    world_set_tap(world, nullptr, nullptr);
     assert_int_equal(stats_of(world).values_found, 3);
     assert_in_range(bytes, 1, 250000); /* Whole lists take 400 kB or more. */
     end_with(story, "");
 }
 
-static void test_values_come_back_from_a_long_list(void **state)
+static void test_values_come_back_from_a_long_list(void **)
 {
-    (void)state;
     story_tell_over(values_come_back_from_a_long_list, WORLD_MEMORY, 4);
     story_tell_over(values_come_back_from_a_long_list, WORLD_SQLITE, 1);
 }
@@ -518,7 +517,7 @@ STORY(whole_branch_comes_after_the_pruned_one, .stores = ON_SQLITE, .seeds = 2)
 /* n2 and n3 prune before they meet n1, which has pruned too. They are still new. */
 STORY(joiners_have_floors, .seeds = 1)
 {
-    struct world *world = story_begin_with(story, 3, &(struct world_options){0});
+    struct world *world = story_begin_with(story, 3, &(struct world_options){});
 
     world_split(world, 1);
     story_puts(world, 0, "V");
@@ -590,7 +589,7 @@ static void read_id_of_y(struct world *world, unsigned node, char ret_id[2 * GOS
     struct gossip_event event;
     int found;
 
-    assert_int_equal(gossip_reader_open(world_gossip(world, node), NULL, &reader), GOSSIP_OK);
+    assert_int_equal(gossip_reader_open(world_gossip(world, node), nullptr, &reader), GOSSIP_OK);
     while ((found = gossip_reader_next(reader, &event)) != 0) {
         if (found == GOSSIP_ERR_PRUNED)
             assert_true(gossip_reader_accept_loss(reader) > 0);
@@ -664,7 +663,7 @@ STORY(forked_node_leaves, .stores = ON_SQLITE, .seeds = 3)
 /* "V" lasts, and "W" has a ttl and the same dot. n2 counts that ttl, and then takes n1's floor. */
 STORY(ttl_spares_the_other_branch, .stores = ON_SQLITE, .seeds = 1)
 {
-    struct gossip_publication expiring = story_put_of("W", NULL);
+    struct gossip_publication expiring = story_put_of("W", nullptr);
     struct world *world = begin(story, 2, 0);
 
     expiring.ttl_ms = 2 * (uint64_t)ABSENT;
@@ -717,7 +716,7 @@ STORY(founder_keeps_its_branch, .stores = ON_SQLITE, .seeds = 2)
 
 STORY(evicts_many_epochs, .stores = ON_SQLITE, .seeds = 1)
 {
-    enum { EPOCHS = 70 };
+    constexpr int EPOCHS = 70;
     struct world *world = story_begin_with(
         story, 3, &(struct world_options){.budgets[GOSSIP_BUDGET_EPOCHS] = EPOCHS});
     struct gossip_author author;
@@ -740,7 +739,7 @@ STORY(evicts_many_epochs, .stores = ON_SQLITE, .seeds = 1)
         counted += author.cut > 1;
     }
     assert_int_equal(counted, EPOCHS);
-    assert_int_equal(gossip_verify(world_gossip(world, 1), NULL, NULL, NULL), GOSSIP_OK);
+    assert_int_equal(gossip_verify(world_gossip(world, 1), nullptr, nullptr, nullptr), GOSSIP_OK);
     settle(world);
     end_with(story, "V");
 }
@@ -894,7 +893,7 @@ STORY(absent_from_full_disk)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        DEAR(test_values_come_back_from_a_long_list, NULL, story_teardown),
+        DEAR(test_values_come_back_from_a_long_list, nullptr, story_teardown),
     };
 
     return STORIES_RUN_WITH(tests);

@@ -21,7 +21,7 @@ static unsigned count_of(struct world *world, unsigned node, const char *word)
     const char *log = story_log(world, node);
     unsigned count = 0;
 
-    for (const char *found = strstr(log, word); found != NULL; found = strstr(found + 1, word))
+    for (const char *found = strstr(log, word); found != nullptr; found = strstr(found + 1, word))
         count++;
     return count;
 }
@@ -35,10 +35,10 @@ static bool all_are_there(struct world *world)
     if (!story_in_step(world))
         return false;
     for (unsigned i = 0; i < all_once; i++) {
-        const char *log = world_state(world, i) == WORLD_UP ? story_log(world, i) : NULL;
+        const char *log = world_state(world, i) == WORLD_UP ? story_log(world, i) : nullptr;
 
-        for (const char *const *word = all_words; log != NULL && *word != NULL; word++) {
-            if (strstr(log, *word) == NULL)
+        for (const char *const *word = all_words; log != nullptr && *word != nullptr; word++) {
+            if (strstr(log, *word) == nullptr)
                 return false;
         }
     }
@@ -60,7 +60,7 @@ static void come_once(struct world *world, unsigned nodes, const char *const *wo
     /* Nor does it come a second time. */
     world_run(world, STORY_MINUTE_MS);
     for (unsigned i = 0; i < nodes; i++) {
-        for (const char *const *word = words; *word != NULL; word++) {
+        for (const char *const *word = words; *word != nullptr; word++) {
             if (world_state(world, i) == WORLD_UP && count_of(world, i, *word) != 1)
                 fail_msg("n%u shows %s", i + 1, story_log(world, i));
         }
@@ -110,8 +110,8 @@ static void go_back_and_fork(struct world *world, const char *text)
  * owner has started again meanwhile, alone, and knows of nothing that would be left to do. */
 STORY(holder_comes_late, .stores = ON_SQLITE)
 {
-    static const char *const soon[] = {"trunk", "first", "mine", NULL};
-    static const char *const all[] = {"trunk", "first", "second", "third", "mine", NULL};
+    static const char *const soon[] = {"trunk", "first", "mine", nullptr};
+    static const char *const all[] = {"trunk", "first", "second", "third", "mine", nullptr};
     struct world *world = story_begin(story, 3);
 
     begin_at_trunk(world);
@@ -139,8 +139,8 @@ STORY(holder_comes_late, .stores = ON_SQLITE)
 /* The same, and the owner has never been away. */
 STORY(holder_comes_late_to_a_running_owner, .stores = ON_SQLITE)
 {
-    static const char *const soon[] = {"trunk", "first", "mine", NULL};
-    static const char *const all[] = {"trunk", "first", "second", "third", "mine", NULL};
+    static const char *const soon[] = {"trunk", "first", "mine", nullptr};
+    static const char *const all[] = {"trunk", "first", "second", "third", "mine", nullptr};
     struct world *world = story_begin(story, 3);
 
     begin_at_trunk(world);
@@ -172,7 +172,7 @@ static bool n1_knows(struct world *world)
  * fork, and hears of the cut from a third: its lists never show the owner what it has by then. */
 STORY(holder_was_asked_too_early, .stores = ON_SQLITE)
 {
-    static const char *const all[] = {"trunk", "first", "second", "mine", NULL};
+    static const char *const all[] = {"trunk", "first", "second", "mine", nullptr};
     struct world *world = story_begin(story, 4);
 
     begin_at_trunk(world);
@@ -210,7 +210,7 @@ STORY(holder_was_asked_too_early, .stores = ON_SQLITE)
  * it did it hears of from its peers before it would do it a second time. */
 static void forgets(struct story *story, unsigned events)
 {
-    static const char *const all[] = {"trunk", "theirs", "mine", NULL};
+    static const char *const all[] = {"trunk", "theirs", "mine", nullptr};
     struct world *world = story_begin(story, 3);
 
     begin_at_trunk(world);
@@ -251,7 +251,7 @@ static bool owner_has_cut(struct world *world)
  * others come a moment later, and tell it. */
 STORY(owner_meets_the_unknowing_first, .stores = ON_SQLITE)
 {
-    static const char *const all[] = {"trunk", "theirs", "mine", NULL};
+    static const char *const all[] = {"trunk", "theirs", "mine", nullptr};
     struct world *world = story_begin(story, 4);
 
     begin_at_trunk(world);
@@ -286,8 +286,8 @@ static uint64_t count_runs(struct world *world)
 /* More is to be written again than waits at a time, and all of it is at a peer. */
 STORY(more_than_waits_at_a_time, .stores = ON_SQLITE)
 {
-    static const char *const all[] = {"trunk", "mine", NULL};
-    enum { EVENTS = 4500 };
+    static const char *const all[] = {"trunk", "mine", nullptr};
+    constexpr int EVENTS = 4500;
     struct world *world;
     uint64_t runs;
 
@@ -317,7 +317,7 @@ STORY(more_than_waits_at_a_time, .stores = ON_SQLITE)
  * keeps no more than 64 waiting: it is fetched piece by piece, and no piece for ever. */
 STORY(branch_over_a_slow_link, .stores = ON_SQLITE)
 {
-    enum { EVENTS = 16 };
+    constexpr int EVENTS = 16;
     static const struct virtual_link slow = {
         .latency_ms = 5, .bandwidth = 100000, .queue_size = 65536};
     static uint8_t payload[GOSSIP_PAYLOAD_DEFAULT];
@@ -347,7 +347,7 @@ STORY(branch_over_a_slow_link, .stores = ON_SQLITE)
 /* The same where it knows of its fork, but not of what it did about it, and starts alone. */
 STORY(owner_forgets_it_alone, .stores = ON_SQLITE)
 {
-    static const char *const all[] = {"trunk", "theirs", "mine", NULL};
+    static const char *const all[] = {"trunk", "theirs", "mine", nullptr};
     struct world *world = story_begin(story, 3);
 
     begin_at_trunk(world);
@@ -375,8 +375,8 @@ STORY(owner_forgets_it_alone, .stores = ON_SQLITE)
 /* The same; and the owner has lost all that it ever wrote, also what came before the fork. */
 STORY(owner_lost_the_trunk, .stores = ON_SQLITE)
 {
-    static const char *const soon[] = {"trunk", "first", "mine", NULL};
-    static const char *const all[] = {"trunk", "first", "second", "third", "mine", NULL};
+    static const char *const soon[] = {"trunk", "first", "mine", nullptr};
+    static const char *const all[] = {"trunk", "first", "second", "third", "mine", nullptr};
     struct world_options options = {.unchecked = true}; /* It knows nothing of this copy. */
     struct world *world = story_begin_with(story, 3, &options);
     struct virtual_disk_image *image;
@@ -413,7 +413,7 @@ STORY(owner_lost_the_trunk, .stores = ON_SQLITE)
  * under a new epoch. */
 STORY(owner_writes_it_again, .stores = ON_SQLITE)
 {
-    static const char *const all[] = {"trunk", "same", "later", "after", NULL};
+    static const char *const all[] = {"trunk", "same", "later", "after", nullptr};
     struct world *world = story_begin(story, 3);
     uint64_t written_ms;
 
@@ -504,7 +504,7 @@ STORY(clone_is_noticed, .stores = ON_SQLITE)
 /* What is counted of a fork stays counted where a commit fails and the node is made again. */
 STORY(counts_stay, .stores = ON_SQLITE)
 {
-    static const char *const all[] = {"trunk", "theirs", "mine", NULL};
+    static const char *const all[] = {"trunk", "theirs", "mine", nullptr};
     struct world *world = story_begin(story, 2);
     struct gossip_stats before;
     struct gossip_stats after;
@@ -535,7 +535,7 @@ STORY(counts_stay, .stores = ON_SQLITE)
 /* What is counted of a fork is counted once it is saved, not when it could not be. */
 STORY(counts_are_of_commits, .stores = ON_SQLITE)
 {
-    static const char *const all[] = {"trunk", "theirs", "mine", NULL};
+    static const char *const all[] = {"trunk", "theirs", "mine", nullptr};
     struct world *world = story_begin(story, 2);
 
     begin_at_trunk(world);

@@ -480,13 +480,10 @@ struct said {
     uint64_t count;
 };
 
-static bool count_said(void *context, unsigned from, unsigned to,
-                       const struct gossip_datagram *datagram)
+static bool count_said(void *context, unsigned from, unsigned, const struct gossip_datagram *)
 {
     struct said *said = context;
 
-    (void)to;
-    (void)datagram;
     said->count += from == said->from;
     return false;
 }
@@ -541,12 +538,10 @@ STORY(year_away)
  * been started, and have delivered, as often. Their stores are made by hand, of the last event of
  * each author; from there on everything is the nodes' own. ---- */
 
-enum {
-    OLD_NODES = 3,
-    OLD_BODY_MAX = 64,
-    OLD_LEFT = 64,       /* So many events are left to the limit, */
-    OLD_BOOTS_PAST = 62, /* and so many fewer starts. */
-};
+constexpr int OLD_NODES = 3;
+constexpr int OLD_BODY_MAX = 64;
+constexpr int OLD_LEFT = 64;       /* So many events are left to the limit, */
+constexpr int OLD_BOOTS_PAST = 62; /* and so many fewer starts. */
 
 /* The last event of an author, and the author after it. */
 struct old_author {
@@ -566,12 +561,12 @@ static void make_author(struct world *world, unsigned node, uint64_t seq,
     struct chain_owner owner = {identity->cluster, identity->key, ret_author->epoch};
     struct chain chain = {.seq = seq - 1};
     struct frame frame;
-    size_t size = frame_size(GOSSIP_EVENT_APPLICATION, NULL, 0);
+    size_t size = frame_size(GOSSIP_EVENT_APPLICATION, nullptr, 0);
 
     memset(ret_author, 0, sizeof(*ret_author));
     memset(ret_author->epoch, (int)node + 1, sizeof(ret_author->epoch));
     memset(chain.hash, 0x77, sizeof(chain.hash)); /* Of events that nobody asks for. */
-    frame_write(ret_author->body, 1 + node, GOSSIP_EVENT_APPLICATION, NULL, 0);
+    frame_write(ret_author->body, 1 + node, GOSSIP_EVENT_APPLICATION, nullptr, 0);
     payload_field_write(ret_author->body + size, "old", 3);
     size += payload_field_size(3);
     assert_true(frame_read(ret_author->body, size, &frame));
@@ -615,21 +610,21 @@ static void make_store(struct world *world, unsigned node, const struct old_auth
         records[4 + OLD_NODES + i].as.event = authors[i].event;
         records[4 + OLD_NODES + i].as.event.delivery = count + i;
     }
-    if (inner->disk == NULL)
+    if (inner->disk == nullptr)
         assert_int_equal(gossip_memory_open(&inner->store), GOSSIP_OK);
     else
         assert_int_equal(virtual_disk_open_store(inner->disk, WORLD_STORE_NAME,
-                                                 GOSSIP_SQLITE_CREATE, NULL, 0, &inner->store),
+                                                 GOSSIP_SQLITE_CREATE, nullptr, 0, &inner->store),
                          GOSSIP_OK);
     assert_int_equal(inner->store->ops->save(inner->store, records, 4 + 2 * OLD_NODES), GOSSIP_OK);
     inner->cursor = count + OLD_NODES - 1;
-    if (inner->disk != NULL) {
+    if (inner->disk != nullptr) {
         struct gossip_side side = {.mark = count, .boot = count + OLD_BOOTS_PAST};
 
         memcpy(side.epoch, authors[node].epoch, sizeof(side.epoch));
         assert_int_equal(inner->store->ops->write_side(inner->store, &side), GOSSIP_OK);
         inner->store->ops->close(inner->store);
-        inner->store = NULL;
+        inner->store = nullptr;
     }
 }
 

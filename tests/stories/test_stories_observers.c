@@ -15,7 +15,7 @@
 
 #include "store/virtual/virtual_operations.h"
 
-enum { OBSERVER = 2 };
+constexpr int OBSERVER = 2;
 
 /* Two nodes and an observer. */
 static struct world *begin(struct story *story)
@@ -62,11 +62,11 @@ static void assert_file_is_read(struct world *world)
     text[size] = '\0';
     for (unsigned i = 0; i < world_nodes(world); i++) {
         struct gossip *gossip = world_gossip(world, i);
-        struct gossip_vclock clock = {0};
+        struct gossip_vclock clock = {};
         char *again;
 
         assert_int_equal(
-            gossip_vclock_from_json(&clock, text, size, gossip_author_find, gossip, NULL),
+            gossip_vclock_from_json(&clock, text, size, gossip_author_find, gossip, nullptr),
             GOSSIP_OK);
         assert_int_equal(gossip_vclock_compare(&clock, gossip_clock(gossip)), GOSSIP_EQUAL);
         assert_int_equal(gossip_vclock_to_json(&clock, gossip_author_name, gossip, &again),
@@ -121,7 +121,7 @@ STORY(follows)
         assert_int_equal(gossip_author(observer, i, &author), GOSSIP_OK);
         assert_int_equal(author.floor, author.have);
     }
-    assert_int_equal(gossip_verify(observer, NULL, NULL, &count), GOSSIP_OK);
+    assert_int_equal(gossip_verify(observer, nullptr, nullptr, &count), GOSSIP_OK);
     assert_int_equal(count, 0);
     story_end(story);
 }

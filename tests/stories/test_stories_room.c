@@ -19,7 +19,9 @@
 #include "gossip/membership.h"
 #include "gossip/values/segment.h"
 
-enum { MIB = 1 << 20, ABSENT = STORY_HOUR_MS, LARGE = 20000 };
+constexpr int MIB = 1 << 20;
+constexpr int ABSENT = STORY_HOUR_MS;
+constexpr int LARGE = 20000;
 
 static const char filler[LARGE];
 
@@ -54,7 +56,7 @@ static int try_write(struct world *world, unsigned node, const char *key, uint64
 static void write_events(struct world *world, unsigned bytes)
 {
     for (unsigned i = 0; i < bytes / LARGE; i++)
-        assert_int_equal(try_write(world, 0, NULL, 0), GOSSIP_OK);
+        assert_int_equal(try_write(world, 0, nullptr, 0), GOSSIP_OK);
 }
 
 static void write_values(struct world *world, unsigned count)
@@ -87,15 +89,16 @@ static struct gossip_room room_of(struct world *world, unsigned node)
 
 static void expect_status(struct world *world, unsigned node, const char *part)
 {
-    struct text reason = {0};
+    struct text reason = {};
 
     assert_false(world_is_healthy(world, node, &reason));
-    if (strstr(reason.data, part) == NULL)
+    if (strstr(reason.data, part) == nullptr)
         fail_msg("%s", reason.data);
     text_clear(&reason);
 }
 
-enum { CROWDED_LIMIT = 16 * MIB, REPLICA = 1 };
+constexpr int CROWDED_LIMIT = 16 * MIB;
+constexpr int REPLICA = 1;
 
 /* The replica has a history and some values, and then no room for any write of its own. */
 static struct world *begin_crowded(struct story *story, unsigned values, unsigned percent)
@@ -141,7 +144,7 @@ STORY(idle_node_cuts_a_log_that_no_longer_fits, .stores = ON_SQLITE, .seeds = 1)
 
 STORY(crowded_replica_follows_its_peer, .stores = ON_SQLITE, .seeds = 1)
 {
-    enum { WRITES = 100 };
+    constexpr int WRITES = 100;
 
     for (unsigned restarts = 0; restarts < 2; restarts++) {
         struct world *world = begin_crowded(story, 3, 90);
@@ -249,7 +252,7 @@ static void write_run(struct world *world, unsigned every)
         assert_true(world_publish_with(
             world, 0,
             &(struct gossip_publication){.size = sizeof(struct gossip_publication),
-                                         .key = i % every == 0 ? key : NULL,
+                                         .key = i % every == 0 ? key : nullptr,
                                          .data = filler,
                                          .data_size = 20}));
     }
@@ -319,7 +322,7 @@ STORY(backlog_that_waits_for_one_event_fits_a_limit, .stores = ON_SQLITE, .seeds
         for (unsigned node = FIRST_WRITER; node < nodes; node++)
             story_prune_all(world, node, 15 * STORY_SECOND_MS);
         for (unsigned event = 0; event < cases[i].writers * cases[i].events; event++)
-            assert_int_equal(try_write(world, FIRST_WRITER + event / cases[i].events, NULL, 0),
+            assert_int_equal(try_write(world, FIRST_WRITER + event / cases[i].events, nullptr, 0),
                              GOSSIP_OK);
         virtual_network_set_access(world_network(world), FAR,
                                    &(struct virtual_access){.latency_ms = 600});
@@ -407,7 +410,7 @@ STORY(restored_writer_looks_at_the_floor_first, .stores = ON_SQLITE, .seeds = 1,
         world_start(world, i);
     }
     for (unsigned i = 0; i < MIB / LARGE; i++)
-        assert_int_equal(try_write(world, 2, NULL, 0), GOSSIP_OK);
+        assert_int_equal(try_write(world, 2, nullptr, 0), GOSSIP_OK);
     world_rejoin(world, 2);
     story_meet(world);
     world_stop(world, 0);
@@ -440,7 +443,7 @@ STORY(floor_needs_room_for_changes, .stores = ON_SQLITE, .seeds = 1, .is_dear = 
 static void write_until_full(struct world *world, unsigned node)
 {
     for (unsigned tries = 0; tries < 3; tries++) {
-        while (try_write(world, node, NULL, 0) == GOSSIP_OK)
+        while (try_write(world, node, nullptr, 0) == GOSSIP_OK)
             continue;
         world_run(world, 10 * STORY_SECOND_MS);
     }
@@ -454,7 +457,7 @@ static struct world *begin_full(struct story *story, unsigned nodes, unsigned pr
 
     story_part_all(world);
     for (unsigned i = 0; i < nodes; i++) {
-        world_keep(world, i, i < pruning ? &keep : NULL, STORY_SECOND_MS);
+        world_keep(world, i, i < pruning ? &keep : nullptr, STORY_SECOND_MS);
         world_fill_disk(world, i, 2 * MIB);
         write_until_full(world, i);
         world_stop(world, i);
@@ -518,7 +521,7 @@ STORY(full_node_admits_a_stranger, .stores = ON_SQLITE, .seeds = 1)
     write_until_full(world, 0);
     stranger = world_add(world);
     world_run(world, STORY_MINUTE_MS);
-    assert_int_equal(try_write(world, 0, NULL, 0), GOSSIP_ERR_FULL);
+    assert_int_equal(try_write(world, 0, nullptr, 0), GOSSIP_ERR_FULL);
     assert_true(story_stats(world, 0).read_only);
     assert_true(world_admit(world, stranger, 0));
     world_run(world, STORY_SECOND_MS);
@@ -611,7 +614,8 @@ STORY(dropped_branch_still_tells_what_was_replaced, .stores = ON_SQLITE, .seeds 
 /* Each branch takes half of the store. */
 STORY(forks_wear_no_limit_out, .stores = ON_SQLITE, .seeds = 1, .is_dear = true)
 {
-    enum { FORKS = 8, EVENTS = 55 };
+    constexpr int FORKS = 8;
+    constexpr int EVENTS = 55;
     struct world *world = begin(story, 2, 4 * MIB);
     struct checker_stats stats;
 
@@ -672,7 +676,7 @@ STORY(copy_keeps_its_key_beside_many_puts, .stores = ON_SQLITE, .seeds = 1)
     story_meet(world);
     story_prune_all(world, 1, 15 * STORY_SECOND_MS);
     story_set_back(world, 0);
-    story_puts(world, 0, NULL);
+    story_puts(world, 0, nullptr);
     for (unsigned i = 0; i < 70; i++)
         story_puts(world, 0, "apart");
     story_settle(world);
@@ -749,7 +753,7 @@ STORY(hot_key_fills_no_lone_node, .stores = ON_SQLITE, .seeds = 1, .is_dear = tr
 static void change_values(struct world *world, unsigned first, unsigned last, const char *text)
 {
     for (unsigned i = first; i <= last; i++) {
-        struct gossip_publication put = story_put_of(text, NULL);
+        struct gossip_publication put = story_put_of(text, nullptr);
         char key[16];
 
         snprintf(key, sizeof(key), "k%u", i);
@@ -816,7 +820,7 @@ static int show_salvage(void *context, gossip_record_visit *visit, void *visit_c
 
     *salvage = (struct salvage){salvage->disk, salvage->damage, visit, visit_context, 0};
     return virtual_disk_salvage(salvage->disk, WORLD_STORE_NAME, pass_record, salvage,
-                                &(struct gossip_salvaged){0});
+                                &(struct gossip_salvaged){});
 }
 
 /* A recovery finds the values of the new floor, and no others. */
@@ -824,7 +828,7 @@ static void recover_copies(struct world_node *node)
 {
     struct virtual_disk_image *image = virtual_disk_copy(node->disk, false);
 
-    for (struct salvage salvage = {0}; salvage.damage < DAMAGES; salvage.damage++) {
+    for (struct salvage salvage = {}; salvage.damage < DAMAGES; salvage.damage++) {
         struct gossip_options options = {.size = sizeof(options),
                                          .time = &node->time,
                                          .identity = node->identity,
@@ -835,12 +839,12 @@ static void recover_copies(struct world_node *node)
 
         salvage.disk = virtual_disk_create(1);
         assert_true(virtual_disk_restore(salvage.disk, image));
-        assert_int_equal(virtual_disk_open_store(disk, WORLD_STORE_NAME, GOSSIP_SQLITE_CREATE, NULL,
-                                                 0, &options.store),
+        assert_int_equal(virtual_disk_open_store(disk, WORLD_STORE_NAME, GOSSIP_SQLITE_CREATE,
+                                                 nullptr, 0, &options.store),
                          GOSSIP_OK);
         assert_int_equal(gossip_create(&options, &gossip), GOSSIP_OK);
-        assert_int_equal(gossip_recover_floor(gossip, show_salvage, &salvage, NULL, NULL,
-                                              &(struct gossip_recovered){0}, &floor),
+        assert_int_equal(gossip_recover_floor(gossip, show_salvage, &salvage, nullptr, nullptr,
+                                              &(struct gossip_recovered){}, &floor),
                          GOSSIP_OK);
         assert_int_equal(gossip->node->floor.marks.sum, node->gossip->node->floor.marks.sum);
         assert_int_equal(floor.lost, salvage.tombstones);
@@ -861,7 +865,7 @@ STORY(patch_survives_crashes, .stores = ON_SQLITE, .seeds = 1, .is_dear = true)
     change_values(world, 0, 199, "old");
     story_prune_all(world, 2, 15 * STORY_SECOND_MS);
     world_stop(world, 2);
-    change_values(world, 50, 99, NULL);
+    change_values(world, 50, 99, nullptr);
     change_values(world, 150, 249, "new");
     world_run(world, 2 * ABSENT);
     story_prune_all(world, 0, 15 * STORY_SECOND_MS);
@@ -870,7 +874,8 @@ STORY(patch_survives_crashes, .stores = ON_SQLITE, .seeds = 1, .is_dear = true)
     world_start(world, 2);
     assert_true(world_run_until(world, is_patched, STORY_MINUTE_MS));
     for (; is_patched(world); crashes++) {
-        assert_int_equal(gossip_verify(world_gossip(world, 2), NULL, NULL, NULL), GOSSIP_OK);
+        assert_int_equal(gossip_verify(world_gossip(world, 2), nullptr, nullptr, nullptr),
+                         GOSSIP_OK);
         assert_true(world_values_agree(world));
         recover_copies(&world->nodes[2]);
         world_crash_at(world, 2, 1 + 7 * crashes, (enum virtual_damage)(crashes % VIRTUAL_DAMAGES));
@@ -898,7 +903,7 @@ STORY(eviction_frees_the_room, .stores = ON_SQLITE, .seeds = 1, .is_dear = true)
         story_puts(world, 1, "stolen");
         for (unsigned i = 0; i < (has_keys ? 95U : 70U); i++) {
             snprintf(key, sizeof(key), "junk%u", i);
-            assert_int_equal(try_write(world, 1, has_keys ? key : NULL, 0), GOSSIP_OK);
+            assert_int_equal(try_write(world, 1, has_keys ? key : nullptr, 0), GOSSIP_OK);
             world_run(world, STORY_SECOND_MS);
         }
         world_stop(world, 1);

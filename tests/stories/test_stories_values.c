@@ -16,11 +16,9 @@
 #include "gossip/values.h"
 
 enum { A, B, C };
-enum {
-    PATIENCE_MS = 5 * STORY_MINUTE_MS,
-    READY_MS =
-        3 * STORY_SECOND_MS, /* By then new nodes have asked their peers, and write at once. */
-};
+constexpr int PATIENCE_MS = 5 * STORY_MINUTE_MS;
+/* By then new nodes have asked their peers, and write at once. */
+constexpr int READY_MS = 3 * STORY_SECOND_MS;
 
 static const char KEY[] = "cart";
 
@@ -36,7 +34,7 @@ static struct gossip_publication writing(const char *key, const char *value, con
                                        .key = key,
                                        .data = value,
                                        .data_size = value ? strlen(value) : 0,
-                                       .deletes = value == NULL,
+                                       .deletes = value == nullptr,
                                        .context = context};
 }
 
@@ -76,7 +74,7 @@ static const char *ask(struct world *world, unsigned node, struct gossip_query q
                                  value.data ? (int)value.data_size : 1,
                                  value.data ? (const char *)value.data : "-");
         assert_true(used < sizeof(text));
-        count += value.data != NULL;
+        count += value.data != nullptr;
     }
     gossip_values_close(values);
     assert_int_equal(found, 0);
@@ -107,7 +105,7 @@ static struct world *begin_with_value(struct story *story, unsigned nodes, const
 {
     struct world *world = story_begin(story, nodes);
 
-    put(world, A, value, NULL);
+    put(world, A, value, nullptr);
     settle(world);
     world_run(world, STORY_SECOND_MS); /* All learn that they have caught up. */
     assert_everywhere(world, value);
@@ -122,9 +120,9 @@ STORY(add_against_remove)
     struct world *world = begin_with_value(story, 2, "one");
 
     story_part_all(world);
-    put(world, A, "two", NULL);
+    put(world, A, "two", nullptr);
     world_run(world, STORY_SECOND_MS);
-    put(world, B, NULL, NULL);
+    put(world, B, nullptr, nullptr);
     assert_string_equal(get(world, B), "");
     settle(world);
     assert_everywhere(world, "two");
@@ -142,9 +140,9 @@ STORY(two_devices)
     char *both;
 
     story_part_all(world);
-    put(world, phone, "phone", NULL);
+    put(world, phone, "phone", nullptr);
     world_run(world, STORY_SECOND_MS);
-    put(world, 1 - phone, "laptop", NULL);
+    put(world, 1 - phone, "laptop", nullptr);
     settle(world);
     assert_everywhere(world, "laptop phone");
     both = read_context(world, C);
@@ -160,13 +158,13 @@ STORY(order_states)
 {
     struct world *world = begin_with_value(story, 2, "placed");
 
-    put(world, B, "accepted", NULL);
+    put(world, B, "accepted", nullptr);
     settle(world);
     assert_everywhere(world, "accepted");
     story_part_all(world);
-    put(world, A, "cancelled", NULL);
+    put(world, A, "cancelled", nullptr);
     world_run(world, STORY_SECOND_MS);
-    put(world, B, "prepared", NULL);
+    put(world, B, "prepared", nullptr);
     settle(world);
     assert_everywhere(world, "prepared cancelled");
     for (unsigned i = A; i <= B; i++) {
@@ -178,7 +176,7 @@ STORY(order_states)
     story_end(story);
 }
 
-enum { CAUGHT_MAX = 8 };
+constexpr int CAUGHT_MAX = 8;
 
 /* Datagrams from one node to C, kept to be delivered later. */
 struct caught {
@@ -224,14 +222,14 @@ STORY(three_versions, .seeds = 4)
         struct caught caught[VERSIONS] = {{.from = A}, {.from = A}, {.from = B}};
 
         world_run(world, READY_MS);
-        world_set_tap(world, catch_datagram, NULL);
+        world_set_tap(world, catch_datagram, nullptr);
         world_run(world, 100); /* What was on its way arrives. */
         for (unsigned i = 0; i < VERSIONS; i++) {
             world_set_tap(world, catch_datagram, &caught[i]);
-            put(world, caught[i].from, names[i], NULL);
+            put(world, caught[i].from, names[i], nullptr);
             world_run(world, 50);
         }
-        world_set_tap(world, catch_datagram, NULL);
+        world_set_tap(world, catch_datagram, nullptr);
         for (unsigned i = 0; i < VERSIONS; i++) {
             const struct caught *next = &caught[orders[order][i].version];
             struct gossip_address from = world_address(world, next->from);
@@ -240,7 +238,7 @@ STORY(three_versions, .seeds = 4)
                 story_inject(world, C, &from, next->data[j], next->sizes[j]);
             assert_string_equal(get(world, C), orders[order][i].shown);
         }
-        world_set_tap(world, NULL, NULL);
+        world_set_tap(world, nullptr, nullptr);
         settle(world);
         assert_everywhere(world, "Lamp Book");
         story_end(story);
@@ -251,13 +249,13 @@ STORY(three_versions, .seeds = 4)
 STORY(put_twice)
 {
     struct world *world = begin_with_value(story, 2, "first");
-    struct gossip_publication third = writing(KEY, "third", NULL);
+    struct gossip_publication third = writing(KEY, "third", nullptr);
 
-    put(world, A, "second", NULL);
+    put(world, A, "second", nullptr);
     settle(world);
     assert_everywhere(world, "second");
     assert_true(world_publish_with(world, A, &third));
-    put(world, A, "fourth", NULL);
+    put(world, A, "fourth", nullptr);
     settle(world);
     assert_everywhere(world, "fourth");
     story_end(story);
@@ -270,7 +268,7 @@ STORY(stays_removed)
     char *shown = read_context(world, B);
 
     story_part_all(world);
-    put(world, B, NULL, shown);
+    put(world, B, nullptr, shown);
     free(shown);
     world_run(world, STORY_SECOND_MS);
     assert_string_equal(get(world, A), "pen");
@@ -289,7 +287,7 @@ STORY(read_apart)
     struct world *world = begin_with_value(story, 2, "5");
 
     story_part_all(world);
-    put(world, A, "10", NULL);
+    put(world, A, "10", nullptr);
     world_run(world, 20 * (uint64_t)STORY_SECOND_MS);
     assert_string_equal(get(world, A), "10");
     assert_string_equal(get(world, B), "5");
@@ -301,8 +299,8 @@ STORY(read_apart)
 /* Each editor reads the version before, and replaces it. */
 STORY(fifty_one_editors, .seeds = 1, .is_dear = true)
 {
-    enum { EDITORS = 51 };
-    struct world *world = story_begin_with(story, EDITORS, &(struct world_options){0});
+    constexpr int EDITORS = 51;
+    struct world *world = story_begin_with(story, EDITORS, &(struct world_options){});
     char version[16] = "";
 
     for (unsigned i = 0; i < EDITORS; i++) {
@@ -405,7 +403,7 @@ STORY(two_users, .seeds = 500, .then = judge_two_users)
 /* Asks for an event whose writer has seen what the node's program was shown so far. */
 static void edit(struct world *world, unsigned node, const char *text)
 {
-    struct gossip_publication publication = writing(NULL, text, NULL);
+    struct gossip_publication publication = writing(nullptr, text, nullptr);
     char *cursor = world_cursor(world, node);
 
     assert_non_null(cursor);
@@ -474,7 +472,8 @@ STORY(seen_in_batch)
 
 /* ---- A counter. ---- */
 
-enum { SHOPS = 10, SALES = 150 };
+constexpr int SHOPS = 10;
+constexpr int SALES = 150;
 
 /* Adds up all values under a prefix, so that an old value which stays spoils the sum. */
 static long sum(struct world *world, unsigned node, const char *prefix)
@@ -503,7 +502,7 @@ static void change_stock(struct world *world, struct splitmix *lots, unsigned sh
 
     snprintf(key, sizeof(key), "stock/%02u", shop);
     snprintf(share, sizeof(share), "%ld", sum(world, shop, key) + change);
-    publication = writing(key, share, NULL);
+    publication = writing(key, share, nullptr);
     if (splitmix_below(lots, 10) == 0) {
         enum virtual_damage damage = any_damage(lots);
 

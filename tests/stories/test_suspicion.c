@@ -14,18 +14,17 @@
 
 #include "gossip/membership.h"
 
-enum { NODES = 5, MANY = 14 };
+constexpr int NODES = 5;
+constexpr int MANY = 14;
 
 /* How the nodes stand to each other, as their notices told. */
 static unsigned told_silent[MANY]; /* By how many each was called silent. */
 
-static void narrate(void *context, uint64_t time_ms, const char *line)
+static void narrate(void *, uint64_t, const char *line)
 {
     unsigned teller;
     unsigned peer;
 
-    (void)context;
-    (void)time_ms;
     if (sscanf(line, "n%u notices: peer-silent n%u", &teller, &peer) == 2)
         told_silent[peer - 1]++;
 }
@@ -37,7 +36,7 @@ static struct world *begin(struct story *story)
     story_tells(world, 0, "x");
     story_meet(world);
     memset(told_silent, 0, sizeof(told_silent));
-    world_set_narrator(world, narrate, NULL);
+    world_set_narrator(world, narrate, nullptr);
     return world;
 }
 
@@ -77,9 +76,8 @@ STORY(only_the_way_is_gone, .stores = IN_MEMORY)
     story_end(story);
 }
 
-static bool is_known_to_all(struct world *world)
+static bool is_known_to_all(struct world *)
 {
-    (void)world;
     return told_silent[2] == NODES - 1;
 }
 
@@ -107,9 +105,8 @@ static struct deafness {
     unsigned asked; /* How often node 0 has asked others where node 1 is. */
 } deafness;
 
-static bool pass(void *context, unsigned from, unsigned to, const struct gossip_datagram *datagram)
+static bool pass(void *, unsigned from, unsigned to, const struct gossip_datagram *datagram)
 {
-    (void)context;
     if (from == 0 && to == 1 && deafness.exchanges > 0)
         deafness.exchanges--;
     /* A kind, and one field with one id. */
@@ -126,7 +123,7 @@ STORY(answers_at_last, .stores = IN_MEMORY)
     struct world *world = begin(story);
 
     world_run(world, 10 * (uint64_t)STORY_MINUTE_MS); /* They fall into step. */
-    world_set_tap(world, pass, NULL);
+    world_set_tap(world, pass, nullptr);
     deafness = (struct deafness){.exchanges = 3};
     world_run(world, 20 * (uint64_t)STORY_MINUTE_MS);
     assert_int_equal(deafness.exchanges, 0);
@@ -134,7 +131,7 @@ STORY(answers_at_last, .stores = IN_MEMORY)
     deafness = (struct deafness){.exchanges = 1000};
     world_run(world, 20 * (uint64_t)STORY_MINUTE_MS);
     assert_true(deafness.asked > 0);
-    world_set_tap(world, NULL, NULL);
+    world_set_tap(world, nullptr, nullptr);
     story_end(story);
 }
 
@@ -156,7 +153,7 @@ STORY(only_its_watcher_hears_it, .seeds = 2)
     story_meet(world);
     world_run(world, 2 * STORY_MINUTE_MS);
     memset(told_silent, 0, sizeof(told_silent));
-    world_set_narrator(world, narrate, NULL);
+    world_set_narrator(world, narrate, nullptr);
     for (unsigned i = 0; i < MANY; i++) {
         if (i != first && i != last)
             story_unlink(world, first, i);

@@ -119,7 +119,7 @@ STORY(restarts_and_replays_are_no_copy, .seeds = 4)
         world_run(world, 1 + i * i * story->seed % 400);
         assert_null(symptoms_of(world, OFFICE, SHOP).cut_off_at);
     }
-    virtual_network_set_tap(world_network(world), NULL, NULL);
+    virtual_network_set_tap(world_network(world), nullptr, nullptr);
     assert_true(recording.count > 10);
     for (unsigned i = 0; i < 200; i++) {
         struct gossip_address from = world_address(world, i % 3 == 0 ? DEPOT : SHOP);
@@ -356,7 +356,7 @@ STORY(callers_of_another_cluster_must_persist, .seeds = 2)
     world_stop(world, SHOP);
     world_start(world, SHOP);
     story_meet(world);
-    virtual_network_set_tap(world_network(world), NULL, NULL);
+    virtual_network_set_tap(world_network(world), nullptr, nullptr);
     recording.hellos[0][GOSSIP_HELLO_SIZE - 1] ^= 1; /* Now it fits no secret. */
     from.port++;
     for (unsigned i = 0; i < 12; i++, world_run(world, STORY_SECOND_MS)) {
@@ -369,7 +369,7 @@ STORY(callers_of_another_cluster_must_persist, .seeds = 2)
     story_end(story);
 }
 
-static void test_low_disks(void **state)
+static void test_low_disks(void **)
 {
     static const struct {
         uint64_t size, free, limit, files; /* In MB. */
@@ -380,7 +380,6 @@ static void test_low_disks(void **state)
         {1000, 100, 900, 900, false}, {1000, 100, 900, 500, true}, {1000, 10, 300, 300, true},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
         assert_int_equal(
             cause_is_disk_low(

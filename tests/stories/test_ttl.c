@@ -14,7 +14,7 @@ static uint64_t wait_for_delete(struct world *world, struct gossip *gossip, uint
 
     for (; gossip->ttl.asked == 0 && ms < NEVER_MS; ms += 25) {
         pass(world, gossip, 25);
-        if (renewed_ms != NULL)
+        if (renewed_ms != nullptr)
             *renewed_ms = gossip->node->now_ms - (TURN_MS - 1);
         assert_int_equal(ttl_work(gossip), GOSSIP_OK);
     }
@@ -42,7 +42,7 @@ static void begin_expiring(struct story *story, struct gossip *ret_nodes[3])
 
 static void require_delete_after(struct story *story, struct gossip *gossip, uint64_t ms)
 {
-    assert_in_range(wait_for_delete(story->world, gossip, NULL), ms - 200, ms + 100);
+    assert_in_range(wait_for_delete(story->world, gossip, nullptr), ms - 200, ms + 100);
     story_end(story);
 }
 
@@ -68,7 +68,8 @@ STORY(node_that_catches_up_waits, .stores = IN_MEMORY, .seed = 1)
     for (size_t i = 0; i < 2; i++) {
         begin_expiring(story, nodes);
         nodes[1]->node->peers.items[i]->pull.open = true;
-        assert_in_range(wait_for_delete(story->world, nodes[1], NULL), PATIENCE_MS, NEVER_MS - 1);
+        assert_in_range(wait_for_delete(story->world, nodes[1], nullptr), PATIENCE_MS,
+                        NEVER_MS - 1);
         story_end(story);
     }
     begin_expiring(story, nodes);
@@ -91,12 +92,12 @@ STORY(who_deletes_nothing, .stores = IN_MEMORY, .seed = 1)
 
         put(gossip, "a", TTL_MS);
         gossip->node->has_left = i == 0;
-        gossip->node->standing.end = i == 1 ? &some_end : NULL;
+        gossip->node->standing.end = i == 1 ? &some_end : nullptr;
         gossip->is_start_unsaved = i == 2;
         gossip->node->space.is_read_only = i == 3;
         if (i == 4)
-            gossip->options.transport = NULL;
-        assert_int_equal(wait_for_delete(world, gossip, NULL), NEVER_MS);
+            gossip->options.transport = nullptr;
+        assert_int_equal(wait_for_delete(world, gossip, nullptr), NEVER_MS);
         story_end(story);
     }
 }
@@ -112,10 +113,10 @@ STORY(replaced_value_gets_no_delete, .stores = IN_MEMORY, .seed = 1)
         settle(world);
         put(world_gossip(world, writer), "a", 0);
         settle(world);
-        assert_int_equal(wait_for_delete(world, gossip, NULL), NEVER_MS);
+        assert_int_equal(wait_for_delete(world, gossip, nullptr), NEVER_MS);
         authors_set_cut(&gossip->node->authors, author_of(world, writer),
                         2 - writer); /* That brings the value back. */
-        assert_in_range(wait_for_delete(world, gossip, NULL), STORY_MINUTE_MS, NEVER_MS - 1);
+        assert_in_range(wait_for_delete(world, gossip, nullptr), STORY_MINUTE_MS, NEVER_MS - 1);
         story_end(story);
     }
 }
@@ -123,14 +124,14 @@ STORY(replaced_value_gets_no_delete, .stores = IN_MEMORY, .seed = 1)
 /* A search meets values without a ttl, among the events and in the floor. */
 STORY(search_finds_all_that_expires_and_no_more, .stores = IN_MEMORY, .seed = 1)
 {
-    enum { LASTING = 300 }; /* More than a search looks at in one turn. */
+    constexpr int LASTING = 300; /* More than a search looks at in one turn. */
 
     for (unsigned prunes = 0; prunes < 2; prunes++) {
         struct world *world = begin(story, 1);
         struct gossip *gossip = pause_all(world);
         struct gossip_transport *transport = gossip->options.transport;
 
-        gossip->options.transport = NULL; /* So it notes no value. */
+        gossip->options.transport = nullptr; /* So it notes no value. */
         for (unsigned i = 0; i <= LASTING; i++) {
             char key[8];
 
@@ -154,7 +155,7 @@ STORY(expiry_outlives_a_kill_before_its_delete, .stores = IN_MEMORY, .seed = 1)
     struct gossip *gossip = pause_all(world);
 
     put(gossip, "a", 3 * STORY_MINUTE_MS);
-    assert_in_range(wait_for_delete(world, gossip, NULL), 3 * STORY_MINUTE_MS, NEVER_MS - 1);
+    assert_in_range(wait_for_delete(world, gossip, nullptr), 3 * STORY_MINUTE_MS, NEVER_MS - 1);
     pass(world, gossip, 2 * STORY_MINUTE_MS);
     assert_int_equal(ttl_work(gossip), GOSSIP_OK);
     world_kill(world, 0, VIRTUAL_DAMAGE_NONE);
@@ -165,12 +166,8 @@ STORY(expiry_outlives_a_kill_before_its_delete, .stores = IN_MEMORY, .seed = 1)
     story_end(story);
 }
 
-static int refuse_entries(struct gossip_table *table, const struct gossip_entry *entries,
-                          size_t count)
+static int refuse_entries(struct gossip_table *, const struct gossip_entry *, size_t)
 {
-    (void)table;
-    (void)entries;
-    (void)count;
     return GOSSIP_ERR_FULL;
 }
 
@@ -184,9 +181,9 @@ STORY(entry_without_room_is_saved_later, .stores = IN_MEMORY, .seed = 1)
     full.save = refuse_entries;
     gossip->options.table->ops = &full;
     put(gossip, "a", TTL_MS);
-    assert_int_equal(wait_for_delete(world, gossip, NULL), NEVER_MS);
+    assert_int_equal(wait_for_delete(world, gossip, nullptr), NEVER_MS);
     gossip->options.table->ops = ops;
-    assert_in_range(wait_for_delete(world, gossip, NULL), 0, 11 * STORY_SECOND_MS);
+    assert_in_range(wait_for_delete(world, gossip, nullptr), 0, 11 * STORY_SECOND_MS);
     story_end(story);
 }
 

@@ -22,7 +22,12 @@
 #include "gossip/library/service.h"
 
 enum { A, B, C, NODES };
-enum { STEPS = 70, BURST = 24, RANGE_MAX = 4, KEYS = 3, LOGGED_MAX = 1024, REFUSED = -1 };
+constexpr int STEPS = 70;
+constexpr int BURST = 24;
+constexpr int RANGE_MAX = 4;
+constexpr int KEYS = 3;
+constexpr int LOGGED_MAX = 1024;
+constexpr int REFUSED = -1;
 
 static const char *const keys[KEYS] = {STORY_KEY, STORY_KEY "2", "other"};
 
@@ -107,16 +112,16 @@ static void drop_unseen(const struct question *question, const struct undo_step 
                         struct event_list *writes)
 {
     const struct node_record *node = &world_checker(question->world)->nodes[question->node];
-    const struct history_event *wrong = NULL;
+    const struct history_event *wrong = nullptr;
     size_t kept = 0;
 
     for (size_t i = 0; i < writes->count; i++) {
         if (is_in_range(question, writes->events[i]) &&
-            (wrong == NULL || wrong->seq < writes->events[i]->seq))
+            (wrong == nullptr || wrong->seq < writes->events[i]->seq))
             wrong = writes->events[i];
     }
     assert_non_null(wrong);
-    for (size_t i = 0; wrong != NULL && i < writes->count; i++) {
+    for (size_t i = 0; wrong != nullptr && i < writes->count; i++) {
         const struct history_event *event = writes->events[i];
 
         if (has_dot(question->world, question->node, event, step->same))
@@ -148,7 +153,7 @@ static void assert_right(const struct question *question, const struct undo_step
     for (size_t i = 0; i < writes.count; i++) {
         if (is_in_range(question, writes.events[i]))
             assert_nothing_hidden(question, writes.events[i]);
-        else if (writes.events[i]->payload != NULL && checker_is_sibling(&writes, i) &&
+        else if (writes.events[i]->payload != nullptr && checker_is_sibling(&writes, i) &&
                  (step->same.seq == 0 || step->verdict != UNDO_SAME))
             assert_true(
                 checker_may_lack(world_checker(question->world), question->node, writes.events[i]));
@@ -159,7 +164,7 @@ static void assert_right(const struct question *question, const struct undo_step
     }
     writes.count = others;
     for (size_t i = 0; i < writes.count; i++) {
-        if (writes.events[i]->payload == NULL || !checker_is_sibling(&writes, i))
+        if (writes.events[i]->payload == nullptr || !checker_is_sibling(&writes, i))
             continue;
         values++;
         is_among = is_among || history_has_payload(writes.events[i], old.data, old.data_size);
@@ -183,7 +188,7 @@ static int plan(const struct question *question)
     if (result != UNDO_POSSIBLE)
         return REFUSED;
     while ((result = undo_next(undo, &step)) > 0) {
-        if (step.key == NULL)
+        if (step.key == nullptr)
             continue;
         verdict = (int)step.verdict;
         met.verdicts[verdict]++;
@@ -311,7 +316,7 @@ static void check_history(struct world *world, unsigned node)
 static void check_log(struct gossip *gossip)
 {
     char key[GOSSIP_VALUE_KEY_MAX + 1];
-    uint64_t deliveries[LOGGED_MAX] = {0};
+    uint64_t deliveries[LOGGED_MAX] = {};
     struct gossip_event event;
     struct gossip_log *whole;
     struct key_log *keyed;
@@ -342,7 +347,7 @@ static void check_node(struct world *world, unsigned node)
     static const struct gossip_query query = {.size = sizeof(query), .key = STORY_KEY};
     struct gossip *gossip = world_gossip(world, node);
 
-    if (!world_read(world, node, &query, NULL))
+    if (!world_read(world, node, &query, nullptr))
         return;
     for (uint32_t author = 0; author < gossip_author_count(gossip); author++) {
         uint64_t end = gossip_vclock_get(gossip_clock(gossip), author) + 1;
@@ -367,8 +372,8 @@ static void write_any(struct world *world, unsigned node, struct splitmix *lots,
     int error;
 
     snprintf(text, sizeof(text), "%u", (unsigned)splitmix_below(lots, 1000000));
-    put = story_put_of(splitmix_below(lots, 5) == 0 ? NULL : text,
-                       splitmix_below(lots, 6) == 0 ? contexts[key] : NULL);
+    put = story_put_of(splitmix_below(lots, 5) == 0 ? nullptr : text,
+                       splitmix_below(lots, 6) == 0 ? contexts[key] : nullptr);
     put.key = keys[key];
     put.ttl_ms = !put.deletes && splitmix_below(lots, 16) == 0 ? GOSSIP_TTL_MAX_MS : 0;
     error = world_tell_with(world, node, &put);
@@ -384,7 +389,7 @@ static void forget_met(void)
 
 static void judge_any_history(void)
 {
-    if (story_is_short() || getenv("GOSSIP_TEST_SEED") != NULL)
+    if (story_is_short() || getenv("GOSSIP_TEST_SEED") != nullptr)
         return;
     /* No history here has 65 values of a key, or a counter. cli_browsing.py has both. */
     for (unsigned i = 0; i < UNDO_VERDICTS; i++)
@@ -400,7 +405,7 @@ STORY(any_history, .stores = ON_SQLITE, .first = forget_met, .then = judge_any_h
 {
     struct world *world = story_begin(story, NODES);
     struct splitmix lots = {story->seed};
-    char *contexts[NODES + 1][KEYS] = {{NULL}};
+    char *contexts[NODES + 1][KEYS] = {{nullptr}};
     uint64_t fork = story->seed % 4 == 0 ? STEPS : 5 + splitmix_below(&lots, 25);
 
     if (story->seed % 5 == 0)
@@ -448,7 +453,7 @@ static void prune_and_plan(struct world *world, unsigned node, uint64_t events, 
     world_ask_members(world, node);
     world_run(world, STORY_SECOND_MS);
     do {
-        bool is_compacting = gossip->node->floor.compaction != NULL;
+        bool is_compacting = gossip->node->floor.compaction != nullptr;
         uint64_t side = gossip->node->floor.marks.side;
 
         assert_true(++steps < 10 * BURST);
@@ -461,7 +466,7 @@ static void prune_and_plan(struct world *world, unsigned node, uint64_t events, 
                                      time->ops->wall_ms(time), &pruned),
                          GOSSIP_OK);
         gossip->room.quota.is_pruning = false;
-        checker_set_retention(checker, NULL);
+        checker_set_retention(checker, nullptr);
         met.compactions += is_compacting && gossip->node->floor.marks.side != side;
     } while (pruned.kept == GOSSIP_KEPT_FOR_NOW);
     met.thinned += gossip->node->floor.marks.is_thinned > 0;
@@ -469,7 +474,7 @@ static void prune_and_plan(struct world *world, unsigned node, uint64_t events, 
 
 static void judge_any_floor(void)
 {
-    if (story_is_short() || getenv("GOSSIP_TEST_SEED") != NULL)
+    if (story_is_short() || getenv("GOSSIP_TEST_SEED") != nullptr)
         return;
     assert_true(met.compactions > 0 && met.thinned > 0 && met.evictions > 0);
     assert_true(met.puts_of_lacking > 0 && met.verdicts[UNDO_UNKNOWN] > 0);
@@ -480,7 +485,7 @@ STORY(any_floor, .stores = ON_SQLITE, .first = forget_met, .then = judge_any_flo
 {
     struct world *world = story_begin(story, NODES);
     struct splitmix lots = {story->seed};
-    char *contexts[NODES][KEYS] = {{NULL}};
+    char *contexts[NODES][KEYS] = {{nullptr}};
 
     for (unsigned round = 0; round < 3; round++) {
         for (unsigned i = 0; i < BURST; i++) {

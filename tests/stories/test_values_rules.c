@@ -14,7 +14,7 @@
 
 #include "gossip/format/token.h"
 
-enum { SEEDS = 4 };
+constexpr int SEEDS = 4;
 
 static void all_show(struct world *world, const char *values)
 {
@@ -114,10 +114,10 @@ STORY(delete_where_the_value_is_missing, .seeds = SEEDS)
     story_part_all(world);
     story_puts(world, 0, "V");
     context = world_context(world, 0, STORY_KEY);
-    assert_int_equal(story_try_put(world, 1, NULL, context), GOSSIP_ERR_NOT_FOUND);
+    assert_int_equal(story_try_put(world, 1, nullptr, context), GOSSIP_ERR_NOT_FOUND);
     story_meet(world);
     all_show(world, "V");
-    assert_int_equal(story_try_put(world, 1, NULL, context), GOSSIP_OK);
+    assert_int_equal(story_try_put(world, 1, nullptr, context), GOSSIP_OK);
     story_meet(world);
     all_show(world, "");
     free(context);
@@ -128,7 +128,7 @@ STORY(delete_where_the_value_is_missing, .seeds = SEEDS)
 STORY(cursor_leaves_an_author_out, .seeds = SEEDS)
 {
     struct world *world = story_begin(story, 3);
-    struct gossip_publication put = story_put_of("e", NULL);
+    struct gossip_publication put = story_put_of("e", nullptr);
     struct token_entry entry = {.seq = 1};
     struct gossip_author author;
     char *cursor;
@@ -160,8 +160,8 @@ STORY(writers_in_turns, .seeds = SEEDS)
 
     world_run(world, STORY_MINUTE_MS); /* Both may write at once now. */
     for (uint64_t seq = 1; seq <= 40; seq++) {
-        assert_int_equal(story_try_put(world, 0, "x", NULL), GOSSIP_OK);
-        assert_int_equal(story_try_put(world, 1, "x", NULL), GOSSIP_OK);
+        assert_int_equal(story_try_put(world, 0, "x", nullptr), GOSSIP_OK);
+        assert_int_equal(story_try_put(world, 1, "x", nullptr), GOSSIP_OK);
         story_await(world, 0, 1, seq);
         story_await(world, 1, 0, seq);
         all_show(world, "x x");
@@ -221,8 +221,10 @@ STORY(copy_spares_what_came_since, .stores = ON_SQLITE)
  * has also replaced a value that n1 has lost. Of each chain only the end stays. */
 STORY(chains_in_both_branches, .stores = ON_SQLITE)
 {
-    static const char *const ends[][3] = {
-        {"a3", "b3", "b3 a3"}, {NULL, "b3", "b3"}, {"a3", NULL, "a3"}, {NULL, NULL, ""}};
+    static const char *const ends[][3] = {{"a3", "b3", "b3 a3"},
+                                          {nullptr, "b3", "b3"},
+                                          {"a3", nullptr, "a3"},
+                                          {nullptr, nullptr, ""}};
     const char *const *end = ends[story->seed % 4];
     struct world *world = begin_at_trunk(story);
     struct checker_stats stats;
@@ -232,12 +234,12 @@ STORY(chains_in_both_branches, .stores = ON_SQLITE)
     story_part_all(world);
     story_link(world, 0, 1);
     story_puts(world, 0, "a1");
-    story_puts(world, 0, NULL);
+    story_puts(world, 0, nullptr);
     story_puts(world, 0, "a2");
     story_puts(world, 0, end[0]);
     story_await(world, 1, 0, 5);
     story_set_back(world, 0);
-    story_puts(world, 0, NULL);
+    story_puts(world, 0, nullptr);
     story_puts(world, 0, "b1");
     story_puts(world, 0, "b2");
     story_puts(world, 0, end[1]);

@@ -14,7 +14,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { NODES = 4, KEYS = 2, STEPS = 70, RECENT_READS = 4 };
+constexpr int NODES = 4;
+constexpr int KEYS = 2;
+constexpr int STEPS = 70;
+constexpr int RECENT_READS = 4;
 
 static const char *const keys[KEYS] = {"a", "b"};
 
@@ -71,7 +74,7 @@ static uint32_t event_at(const struct schedule *schedule, unsigned node, struct 
 static struct event_set held_at(const struct schedule *schedule, unsigned node, const char *key)
 {
     const struct gossip_vclock *clock = gossip_clock(world_gossip(schedule->world, node));
-    struct event_set held = {0};
+    struct event_set held = {};
 
     for (size_t i = 0; i < clock->count; i++) {
         for (uint64_t seq = 1; seq <= clock->counters[i]; seq++) {
@@ -90,7 +93,7 @@ static struct event_set shown_at(const struct schedule *schedule, unsigned node,
         .size = sizeof(query), .key = key, .with_deletes = true, .partial = true};
     struct gossip_value value = {.size = sizeof(value)};
     struct gossip_values *values;
-    struct event_set shown = {0};
+    struct event_set shown = {};
     int found;
 
     assert_int_equal(gossip_values_open(world_gossip(schedule->world, node), &query, &values),
@@ -126,12 +129,12 @@ static const struct reading *read_key(struct schedule *schedule, unsigned node)
 static void write_key(struct schedule *schedule, unsigned node, const struct reading *read)
 {
     struct gossip_publication put =
-        story_put_of(below(schedule, 4) == 0 ? NULL : "x", read->context);
+        story_put_of(below(schedule, 4) == 0 ? nullptr : "x", read->context);
     struct event_set held;
     int error;
 
     put.key = read->key;
-    put.seen = below(schedule, 2) == 0 ? read->cursor : NULL;
+    put.seen = below(schedule, 2) == 0 ? read->cursor : nullptr;
     error = world_tell_with(schedule->world, node, &put);
     if (error == GOSSIP_ERR_NOT_FOUND)
         return; /* The checker has looked whether an event was missing. */
@@ -204,7 +207,7 @@ static uint32_t original_of(const struct history *history, uint32_t event)
 {
     const uint8_t *hash = history->events[event].supersedes;
 
-    return hash == NULL ? event : event_with(history, hash);
+    return hash == nullptr ? event : event_with(history, hash);
 }
 
 /* Whether set has event, its original, or another copy of that. */
@@ -266,7 +269,7 @@ static void judge_random_schedules(void)
 {
     print_message("%u puts written again, %u conflicts read\n", (unsigned)covered.reissued_puts,
                   (unsigned)covered.conflicts_read);
-    if (!story_is_short() && getenv("GOSSIP_TEST_SEED") == NULL)
+    if (!story_is_short() && getenv("GOSSIP_TEST_SEED") == nullptr)
         assert_true(covered.reissued_puts >= STORY_SEEDS && covered.conflicts_read >= STORY_SEEDS);
 }
 

@@ -49,7 +49,7 @@ STORY(cursor_fits_only_its_own_copy, .stores = IN_MEMORY, .seed = 1)
 
     put(gossip, "a", 0);
     settle(world);
-    assert_int_equal(gossip_view_open(gossip, "", NULL, &view), GOSSIP_OK);
+    assert_int_equal(gossip_view_open(gossip, "", nullptr, &view), GOSSIP_OK);
     assert_string_equal(changes_of(view, SIZE_MAX), "RaC");
     gossip_view_close(view);
     assert_false(resets(gossip, "", view_cursor));
@@ -80,7 +80,7 @@ STORY(cursor_fits_only_its_own_copy, .stores = IN_MEMORY, .seed = 1)
         assert_int_equal(gossip_view_open(gossip, "", wrong[i], &view), GOSSIP_ERR_INVALID);
     }
     memset(long_prefix, 'a', sizeof(long_prefix) - 1);
-    assert_int_equal(gossip_view_open(gossip, long_prefix, NULL, &view), GOSSIP_ERR_INVALID);
+    assert_int_equal(gossip_view_open(gossip, long_prefix, nullptr, &view), GOSSIP_ERR_INVALID);
     story_end(story);
 }
 
@@ -89,7 +89,7 @@ STORY(view_holds_pruning_for_a_minute, .stores = IN_MEMORY, .seed = 1)
     struct gossip *gossip = begin_with_values(story, 1);
     struct gossip_view *view;
 
-    assert_int_equal(gossip_view_open(gossip, "", NULL, &view), GOSSIP_OK);
+    assert_int_equal(gossip_view_open(gossip, "", nullptr, &view), GOSSIP_OK);
     assert_int_equal(readers_first_needed(gossip), UINT64_MAX); /* It will list the values. */
     assert_string_equal(changes_of(view, SIZE_MAX), "RaC");
     put(gossip, "b", 0);
@@ -131,7 +131,7 @@ STORY(listing_skips_only_deleted_keys, .stores = IN_MEMORY, .seed = 1)
     struct gossip_value value = {.size = sizeof(value)};
     struct world *world = begin(story, 2);
     struct gossip *gossip = pause_all(world);
-    struct signed_record proof = {0};
+    struct signed_record proof = {};
     struct gossip_values *early;
 
     /* A listing that began before the put finds no value, and must not note that. */
@@ -165,15 +165,13 @@ STORY(listing_skips_only_deleted_keys, .stores = IN_MEMORY, .seed = 1)
     authors_set_cut(&gossip->node->authors, author_of(world, 1), 3);
     author_of(world, 1)->proof = &proof;
     assert_int_equal(count_values(gossip), 1);
-    author_of(world, 1)->proof = NULL;
+    author_of(world, 1)->proof = nullptr;
     story_end(story);
 }
 
-static bool is_at_seq(const struct gossip_node *node, const void *context,
-                      const struct keyed_event *write, uint64_t seq)
+static bool is_at_seq(const struct gossip_node *, const void *context,
+                      const struct keyed_event *write, uint64_t)
 {
-    (void)node;
-    (void)seq;
     return write->dot.seq == *(const uint64_t *)context;
 }
 
@@ -188,7 +186,7 @@ static int replaces(struct world *world, uint64_t seq)
 
 STORY(write_replaces_only_what_it_has_seen, .stores = IN_MEMORY, .seed = 1)
 {
-    enum { MORE = 100 };
+    constexpr int MORE = 100;
     struct world *world = begin(story, 2);
     struct gossip *gossip = pause_all(world);
 

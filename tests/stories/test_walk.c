@@ -20,7 +20,9 @@
 #include "gossip/base/splitmix.h"
 #include "gossip/sync/walk.h"
 
-enum { NODES = 2, LATENCY_MS = 10, KINDS = MESSAGE_KINDS };
+constexpr int NODES = 2;
+constexpr int LATENCY_MS = 10;
+constexpr int KINDS = MESSAGE_KINDS;
 
 static struct gossip_node *inside(struct world *world, unsigned node)
 {
@@ -40,7 +42,7 @@ static struct wire {
     uint64_t pull_ms;  /* and when it was sent. */
 } wire;
 
-static bool watch(void *context, unsigned from, unsigned to, const struct gossip_datagram *datagram)
+static bool watch(void *, unsigned from, unsigned to, const struct gossip_datagram *datagram)
 {
     static struct wire_arena arena;
     uint8_t plain[GOSSIP_PLAIN_MAX];
@@ -49,7 +51,6 @@ static bool watch(void *context, unsigned from, unsigned to, const struct gossip
     struct wire_part part;
     size_t size;
 
-    (void)context;
     if (datagram->data[4] != DATAGRAM_BOX || to == UINT_MAX)
         return false;
     size = box_open(gossip_crypto_sodium(), wire.key, datagram->data, datagram->size, plain);
@@ -94,12 +95,12 @@ static void listen(struct world *world)
     wire.world = world;
     assert_true(pair_key(gossip_crypto_sodium(), world_identity(world, 0),
                          gossip_identity_key(world_identity(world, 1)), wire.key));
-    world_set_tap(world, watch, NULL);
+    world_set_tap(world, watch, nullptr);
 }
 
 static void end(struct world *world)
 {
-    world_set_tap(world, NULL, NULL);
+    world_set_tap(world, nullptr, nullptr);
     world_destroy(world);
 }
 
@@ -141,12 +142,11 @@ static void add_known(struct world *world, size_t count, struct splitmix *lots)
 
 /* One author of 100,000 has an event more at one node. The pull for it is sent after some small
  * messages; once in step, nodes say as little as any. */
-static void test_one_of_many(void **state)
+static void test_one_of_many(void **)
 {
     const size_t many = story_is_short() ? 20000 : 100000;
     struct splitmix lots = {7};
 
-    (void)state;
     for (unsigned round = 0; round < 6; round++) {
         struct world *world = begin(round + 1);
         unsigned author = round % NODES;
@@ -186,10 +186,10 @@ static void add_told(struct evil *evil, size_t count, unsigned whom, uint64_t *e
         struct evil_author author;
 
         evil_author_start(&author, evil, ++*epoch);
-        evil_publish(&author, NULL, 0, "x");
+        evil_publish(&author, nullptr, 0, "x");
         for (unsigned j = 0; j < NODES; j++) {
             if ((whom >> j & 1) != 0)
-                evil_push(evil, j, &author, 1, 1, NULL);
+                evil_push(evil, j, &author, 1, 1, nullptr);
         }
         evil_author_clear(&author);
     }
@@ -232,7 +232,7 @@ static uint64_t come_together(const struct sets *sets, uint64_t seed)
     return begin_ms;
 }
 
-static void test_many_apart(void **state)
+static void test_many_apart(void **)
 {
     static const struct {
         struct sets sets;
@@ -245,9 +245,8 @@ static void test_many_apart(void **state)
         {{20000, 0, 20, 0}, 1500, false}, {{20000, 0, 300, 300}, 5000, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
-        struct story_figure times = {0};
+        struct story_figure times = {};
 
         for (uint64_t seed = 7; seed < (cases[i].is_small ? 12 : 8); seed++) {
             uint64_t took_ms = come_together(&cases[i].sets, seed);
@@ -268,13 +267,12 @@ static size_t some(struct splitmix *lots, size_t bound)
 }
 
 /* Whatever two nodes have, they come together. */
-static void test_any_sets(void **state)
+static void test_any_sets(void **)
 {
     const char *text = getenv("GOSSIP_TEST_SEED");
-    uint64_t first = text == NULL ? 1 : strtoull(text, NULL, 10);
-    uint64_t seeds = text == NULL && !story_is_short() ? 20 : 1;
+    uint64_t first = text == nullptr ? 1 : strtoull(text, nullptr, 10);
+    uint64_t seeds = text == nullptr && !story_is_short() ? 20 : 1;
 
-    (void)state;
     for (uint64_t seed = first; seed < first + seeds; seed++) {
         struct splitmix lots = {seed};
         struct sets sets;
@@ -291,10 +289,10 @@ static void test_any_sets(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        DEAR(test_one_of_many, NULL, NULL),
+        DEAR(test_one_of_many, nullptr, nullptr),
         cmocka_unit_test(test_many_apart),
         cmocka_unit_test(test_any_sets),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

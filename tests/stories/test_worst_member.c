@@ -18,23 +18,21 @@
 #include "tests/campaign/rogue.h"
 #include "tests/support/story.h"
 
-enum {
-    NODES = 10,
-    EVENTS = 600, /* Of the honest nodes, */
-    EVERY_MS = 300,
-    MINUTES = EVENTS * EVERY_MS / STORY_MINUTE_MS,
-    DELIVERIES = EVENTS * (NODES - 1),
-    LATE_MAX_MS = 60000,
-    LATEST_MS = 1000,
-    WRONG_EVERY_MS = 20, /* and of what the member does. */
-    WRONG_SIZE = 200,
-    /* Its budgets, so small that it meets them; and how many periods' worth it has at first. */
-    EVENTS_A_MINUTE = 600,
-    EPOCHS_A_DAY = 2,
-    SEALS_A_MINUTE = 10,
-    HELD_BYTES = 65536,
-    AT_ONCE = 10,
-};
+constexpr int NODES = 10;
+constexpr int EVENTS = 600; /* Of the honest nodes, */
+constexpr int EVERY_MS = 300;
+constexpr int MINUTES = EVENTS * EVERY_MS / STORY_MINUTE_MS;
+constexpr int DELIVERIES = EVENTS * (NODES - 1);
+constexpr int LATE_MAX_MS = 60000;
+constexpr int LATEST_MS = 1000;
+constexpr int WRONG_EVERY_MS = 20; /* and of what the member does. */
+constexpr int WRONG_SIZE = 200;
+/* Its budgets, so small that it meets them; and how many periods' worth it has at first. */
+constexpr int EVENTS_A_MINUTE = 600;
+constexpr int EPOCHS_A_DAY = 2;
+constexpr int SEALS_A_MINUTE = 10;
+constexpr int HELD_BYTES = 65536;
+constexpr int AT_ONCE = 10;
 
 /* What all nodes did and had, in one world. */
 struct cost {
@@ -104,16 +102,15 @@ static int save_counted(struct gossip_store *store, const struct gossip_record *
 }
 
 /* An event has come to a node. */
-static void note_event(void *context, unsigned node, const struct gossip_event *event)
+static void note_event(void *, unsigned node, const struct gossip_event *event)
 {
     char text[16] = "";
     unsigned number;
 
-    (void)context;
     if (event->size == 0 || event->size >= sizeof(text) || event->data[0] != 'h')
         return;
     memcpy(text, event->data, event->size);
-    number = (unsigned)strtoul(text + 1, NULL, 10);
+    number = (unsigned)strtoul(text + 1, nullptr, 10);
     if (number % NODES != node)
         cost->late_ms[cost->deliveries++] = world_now(world) - told_ms[number];
 }
@@ -176,7 +173,8 @@ static void sum_up(void)
     qsort(cost->late_ms, cost->deliveries, sizeof(cost->late_ms[0]), compare);
 }
 
-enum { SEED = 7, FLOOD_SEEDS = 5 };
+constexpr int SEED = 7;
+constexpr int FLOOD_SEEDS = 5;
 
 /* The nodes write in turn, while a member does what kinds say. */
 static void live(uint64_t seed, uint32_t kinds, struct cost *ret_cost)
@@ -200,7 +198,7 @@ static void live(uint64_t seed, uint32_t kinds, struct cost *ret_cost)
     world = world_create(&options);
     virtual_network_set_default(world_network(world), &link);
     assert_true(world_run_until(world, story_in_step, STORY_MINUTE_MS));
-    world_set_application(world, note_event, NULL);
+    world_set_application(world, note_event, nullptr);
     count_work();
     world_go_wrong(world, &wrongs);
     for (unsigned i = 0; i < EVENTS; i++) {
@@ -246,12 +244,11 @@ static uint64_t excess(uint64_t with, uint64_t without)
     return with > without ? with - without : 0;
 }
 
-static void test_one_member_at_its_worst(void **state)
+static void test_one_member_at_its_worst(void **)
 {
     static struct cost without;
     static struct cost with;
 
-    (void)state;
     live(SEED, 0, &without);
     assert_int_equal(without.deliveries, DELIVERIES);
     assert_int_equal(without.deeds, 0);
@@ -289,7 +286,7 @@ static void test_one_member_at_its_worst(void **state)
     }
 }
 
-enum { HEARD = 200 };
+constexpr int HEARD = 200;
 
 /* Boxes in the order in which they were sent. */
 struct heard {
@@ -300,13 +297,11 @@ struct heard {
     } boxes[HEARD];
 };
 
-static bool hear(void *context, unsigned from, unsigned to, const struct gossip_datagram *datagram)
+static bool hear(void *context, unsigned, unsigned, const struct gossip_datagram *datagram)
 {
     struct heard *heard = context;
     enum datagram_kind kind;
 
-    (void)from;
-    (void)to;
     if (heard->count < HEARD &&
         datagram_kind(datagram->data, datagram->size, &kind) == GOSSIP_DATAGRAM_ACCEPTED &&
         kind == DATAGRAM_BOX) {
@@ -332,14 +327,13 @@ static void go_on(const char *text, struct heard *ret_heard)
 
 /* A virtual machine is resumed twice from one snapshot of its memory: no two boxes that differ have
  * one nonce, or both could be read. */
-static void test_one_state_goes_on_twice(void **state)
+static void test_one_state_goes_on_twice(void **)
 {
-    enum { NONCE = GOSSIP_BOX_HEADER_SIZE - GOSSIP_BOX_NONCE_SIZE };
+    constexpr int NONCE = GOSSIP_BOX_HEADER_SIZE - GOSSIP_BOX_NONCE_SIZE;
     static struct heard once;
     static struct heard again;
     size_t same = 0;
 
-    (void)state;
     go_on("buy", &once);
     go_on("sell", &again);
     assert_true(once.count > 10 && again.count > 10);
@@ -361,9 +355,9 @@ static void test_one_state_goes_on_twice(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        DEAR(test_one_member_at_its_worst, NULL, NULL),
+        DEAR(test_one_member_at_its_worst, nullptr, nullptr),
         cmocka_unit_test(test_one_state_goes_on_twice),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -19,7 +19,8 @@
 #include "gossip/base/splitmix.h"
 #include "store/virtual/virtual_disk.h"
 
-enum { TURN_MS = 50, LARGE = 30000 };
+constexpr int TURN_MS = 50;
+constexpr int LARGE = 30000;
 
 static void write_turn(struct world *world, unsigned node, unsigned count, size_t size)
 {
@@ -30,11 +31,8 @@ static void write_turn(struct world *world, unsigned node, unsigned count, size_
     world_run(world, TURN_MS);
 }
 
-static bool count_bytes(void *bytes, unsigned from, unsigned to,
-                        const struct gossip_datagram *datagram)
+static bool count_bytes(void *bytes, unsigned, unsigned, const struct gossip_datagram *datagram)
 {
-    (void)from;
-    (void)to;
     *(uint64_t *)bytes += datagram->size;
     return false;
 }
@@ -53,7 +51,7 @@ static void catch_up(struct world *world, unsigned node, unsigned peer, uint64_t
     world_set_tap(world, count_bytes, &bytes);
     world_start(world, node);
     assert_true(world_run_until(world, story_agrees, STORY_MINUTE_MS));
-    world_set_tap(world, NULL, NULL);
+    world_set_tap(world, nullptr, nullptr);
     assert_in_range(bytes, payloads, payloads * 3 / 2);
     assert_int_equal(story_stats(world, node).held_events, 0);
 }
@@ -61,7 +59,8 @@ static void catch_up(struct world *world, unsigned node, unsigned peer, uint64_t
 /* The second node catches up from the first, which has only the seals that are required. */
 STORY(more_writers_than_a_pull_names, .stores = IN_MEMORY, .seeds = 1, .is_dear = true)
 {
-    enum { WRITERS = GOSSIP_WANTS_MAX + 2, TURNS = 12 * WRITERS };
+    constexpr int WRITERS = GOSSIP_WANTS_MAX + 2;
+    constexpr int TURNS = 12 * WRITERS;
     struct world *world = story_begin(story, WRITERS + 2);
 
     world_stop(world, WRITERS);
@@ -110,13 +109,13 @@ static void export_and_import(struct world *world, unsigned node, uint64_t limit
     assert_non_null(disk);
     assert_int_equal(limit == 0 ? gossip_memory_open(&options.store)
                                 : virtual_disk_open_store(disk, "node.db", GOSSIP_SQLITE_CREATE,
-                                                          NULL, 0, &options.store),
+                                                          nullptr, 0, &options.store),
                      GOSSIP_OK);
     assert_int_equal(gossip_create(&options, &gossip), GOSSIP_OK);
     assert_int_equal(gossip_export_open(world_gossip(world, node), GOSSIP_ALL_AUTHORS, &archive),
                      GOSSIP_OK);
     assert_int_equal(
-        gossip_import(gossip, read_export, &(struct exporting){archive}, NULL, &imported),
+        gossip_import(gossip, read_export, &(struct exporting){archive}, nullptr, &imported),
         GOSSIP_OK);
     assert_int_equal(imported.events, events);
     gossip_export_close(archive);
@@ -148,7 +147,10 @@ STORY(one_writer_is_rare, .seeds = 1, .is_dear = true)
  * again. */
 STORY(import_under_a_limit_drops_nothing, .seeds = 1, .is_dear = true)
 {
-    enum { WRITERS = 4, RARE = WRITERS, TURNS = 64 * WRITERS, RARE_TURNS = 2 };
+    constexpr int WRITERS = 4;
+    constexpr int RARE = WRITERS;
+    constexpr int TURNS = 64 * WRITERS;
+    constexpr int RARE_TURNS = 2;
     struct world *world = story_begin(story, WRITERS + 1);
 
     write_turn(world, RARE, 1, 1);
@@ -162,7 +164,10 @@ STORY(import_under_a_limit_drops_nothing, .seeds = 1, .is_dear = true)
 
 /* ---- Listings, beside a model. ---- */
 
-enum { NODES = 5, KEYS = 60, WRITES = 900, LOOK_EVERY = 150 };
+constexpr int NODES = 5;
+constexpr int KEYS = 60;
+constexpr int WRITES = 900;
+constexpr int LOOK_EVERY = 150;
 
 /* A write replaces those of its key that its node has. A blind one replaces none. */
 static struct model {
@@ -193,7 +198,7 @@ static void write_drawn(struct world *world, struct splitmix *lots, const char *
         if (old->key == write->key && old->seq <= story_have(world, write->node, old->node))
             old->is_value = false;
     }
-    put = story_put_of(write->is_value ? value : NULL, is_blind ? blind_context : NULL);
+    put = story_put_of(write->is_value ? value : nullptr, is_blind ? blind_context : nullptr);
     put.key = key;
     assert_int_equal(world_tell_with(world, write->node, &put), GOSSIP_OK);
     write->seq = world_last_result(world, write->node).dot.seq;
@@ -204,7 +209,7 @@ static unsigned number_of(const void *digits, size_t size)
 {
     char text[8] = "";
 
-    return (unsigned)strtoul(memcpy(text, digits, size), NULL, 10);
+    return (unsigned)strtoul(memcpy(text, digits, size), nullptr, 10);
 }
 
 static void count_values(struct gossip_values *values, size_t counts[KEYS])
@@ -257,7 +262,7 @@ static void count_by_view(struct gossip *gossip, bool is_sorted, size_t counts[K
     struct gossip_change change = {.size = sizeof(change)};
     struct gossip_view *view;
 
-    assert_int_equal(gossip_view_open(gossip, "", NULL, &view), GOSSIP_OK);
+    assert_int_equal(gossip_view_open(gossip, "", nullptr, &view), GOSSIP_OK);
     if (!is_sorted)
         gossip_view_unsorted(view);
     while (change.kind != GOSSIP_CHANGE_CURRENT) {
@@ -270,8 +275,8 @@ static void count_by_view(struct gossip *gossip, bool is_sorted, size_t counts[K
 
 static void compare_with_model(struct gossip *gossip)
 {
-    size_t wanted[KEYS] = {0};
-    size_t counts[4][KEYS] = {{0}};
+    size_t wanted[KEYS] = {};
+    size_t counts[4][KEYS] = {{}};
 
     for (size_t i = 0; i < model.count; i++)
         wanted[model.writes[i].key] += model.writes[i].is_value;

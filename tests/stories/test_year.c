@@ -18,15 +18,13 @@
 #include "cmd/sim/world/world_state.h"
 #include "tests/campaign/campaign_writers.h"
 
-enum {
-    DAY_MS = 10 * STORY_SECOND_MS,
-    DAYS = 365,
-    QUARTER = 91,
-    MEMBERS = 10,
-    STEADY = 2, /* The first nodes run until their memory is measured. */
-    EVENTS_A_DAY = 8,
-    PAYLOAD = 400,
-};
+constexpr int DAY_MS = 10 * STORY_SECOND_MS;
+constexpr int DAYS = 365;
+constexpr int QUARTER = 91;
+constexpr int MEMBERS = 10;
+constexpr int STEADY = 2; /* The first nodes run until their memory is measured. */
+constexpr int EVENTS_A_DAY = 8;
+constexpr int PAYLOAD = 400;
 
 struct year {
     struct world *world;
@@ -118,7 +116,7 @@ static uint64_t memory_of(struct world *world, unsigned node)
     uint64_t bytes = heap_bytes();
 
     gossip_destroy(world->nodes[node].gossip);
-    world->nodes[node].gossip = NULL;
+    world->nodes[node].gossip = nullptr;
     bytes -= heap_bytes();
     world_stop(world, node);
     world_start(world, node);
@@ -183,12 +181,11 @@ static void live_year(struct story *story)
     story_end(story);
 }
 
-static void test_year(void **state)
+static void test_year(void **)
 {
     const char *years = getenv("GOSSIP_TEST_YEARS");
-    uint64_t seeds = years == NULL ? 1 : strtoull(years, NULL, 10);
+    uint64_t seeds = years == nullptr ? 1 : strtoull(years, nullptr, 10);
 
-    (void)state;
     if (seeds == 0)
         fail_msg("GOSSIP_TEST_YEARS takes a number from 1 on, not \"%s\"", years);
     story_tell_over(live_year, WORLD_SQLITE, seeds);
@@ -196,7 +193,7 @@ static void test_year(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {DEAR(test_year, NULL, story_teardown)};
+    const struct CMUnitTest tests[] = {DEAR(test_year, nullptr, story_teardown)};
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -6,7 +6,6 @@
 #ifndef TESTS_ALLOCATION_H
 #define TESTS_ALLOCATION_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 static size_t allocation_count;   /* Since the start. */
@@ -33,17 +32,17 @@ static inline bool allocation_fails(void)
 
 void *__wrap_malloc(size_t size)
 {
-    return allocation_fails() ? NULL : __real_malloc(size);
+    return allocation_fails() ? nullptr : __real_malloc(size);
 }
 
 void *__wrap_calloc(size_t count, size_t size)
 {
-    return allocation_fails() ? NULL : __real_calloc(count, size);
+    return allocation_fails() ? nullptr : __real_calloc(count, size);
 }
 
 void *__wrap_realloc(void *memory, size_t size)
 {
-    return allocation_fails() ? NULL : __real_realloc(memory, size);
+    return allocation_fails() ? nullptr : __real_realloc(memory, size);
 }
 
 #endif

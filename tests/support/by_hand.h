@@ -40,7 +40,7 @@ static inline struct world *begin_with(struct story *story, unsigned nodes,
 
 static inline struct world *begin(struct story *story, unsigned nodes)
 {
-    return begin_with(story, nodes, (struct world_options){0});
+    return begin_with(story, nodes, (struct world_options){});
 }
 
 static inline void resume_all(struct world *world)
@@ -124,7 +124,7 @@ static inline struct peer *add_member(struct world *world, uint8_t number, unsig
     char name[8];
 
     snprintf(name, sizeof(name), "m%u", number);
-    admit_grant(gossip, world_cluster(world), identity->key, name, rights, &(struct write_limit){0},
+    admit_grant(gossip, world_cluster(world), identity->key, name, rights, &(struct write_limit){},
                 &grant);
     gossip_identity_destroy(identity);
     assert_int_equal(admit_take(gossip, world_cluster(world), &grant), GOSSIP_OK);

@@ -12,8 +12,8 @@ __attribute__((constructor)) static void choose_cases(void)
 {
     const char *pattern = getenv("GOSSIP_TEST_CASES");
 
-    if (pattern != NULL && pattern[0] == '!')
+    if (pattern != nullptr && pattern[0] == '!')
         cmocka_set_skip_filter(pattern + 1);
-    else if (pattern != NULL)
+    else if (pattern != nullptr)
         cmocka_set_test_filter(pattern);
 }

@@ -19,7 +19,9 @@
         }                                                                                          \
     } while (0)
 
-enum { PART_SIZE = 700, EVIL_NODES_MAX = 64, ELSEWHERE = 1000 };
+constexpr int PART_SIZE = 700;
+constexpr int EVIL_NODES_MAX = 64;
+constexpr int ELSEWHERE = 1000;
 
 struct evil {
     struct evil *next;
@@ -65,21 +67,21 @@ static void keep(struct evil *evil, unsigned from, const uint8_t *data, size_t s
     struct evil_message *message = calloc(1, sizeof(*message));
     uint8_t plain[GOSSIP_PLAIN_MAX];
 
-    EVIL_REQUIRE(message != NULL);
+    EVIL_REQUIRE(message != nullptr);
     size = box_open(crypto, key_for(evil, from), data, size, plain);
     EVIL_REQUIRE(size > 0);
     message->from = from;
     message->kind = plain[0];
     message->size = size - 1;
     memcpy(message->data, plain + 1, size - 1);
-    if (evil->last == NULL)
+    if (evil->last == nullptr)
         evil->first = message;
     else
         evil->last->next = message;
     evil->last = message;
 }
 
-static bool tap(void *context, unsigned from, unsigned to, const struct gossip_datagram *datagram)
+static bool tap(void *, unsigned from, unsigned to, const struct gossip_datagram *datagram)
 {
     const uint8_t *data = datagram->data;
     size_t size = datagram->size;
@@ -87,12 +89,11 @@ static bool tap(void *context, unsigned from, unsigned to, const struct gossip_d
     enum datagram_kind kind;
     struct greeting greeting;
 
-    (void)context;
     if (to != UINT_MAX)
         return false;
     bytes_to_members += size;
     EVIL_REQUIRE(datagram_kind(data, size, &kind) == GOSSIP_DATAGRAM_ACCEPTED);
-    for (struct evil *evil = members; evil != NULL; evil = evil->next) {
+    for (struct evil *evil = members; evil != nullptr; evil = evil->next) {
         if (kind == DATAGRAM_BOX && memcmp(data + 8, evil->identity->node, GOSSIP_ID_SIZE) == 0)
             keep(evil, from, data, size);
         if (kind == DATAGRAM_WELCOME &&
@@ -111,8 +112,8 @@ struct evil *evil_create(struct world *world, const char *name)
     struct evil *evil = calloc(1, sizeof(*evil));
     uint8_t seed[GOSSIP_SEED_SIZE];
 
-    EVIL_REQUIRE(evil != NULL);
-    if (members == NULL) {
+    EVIL_REQUIRE(evil != nullptr);
+    if (members == nullptr) {
         bytes_to_members = 0;
         lots = (struct splitmix){7};
     }
@@ -124,13 +125,13 @@ struct evil *evil_create(struct world *world, const char *name)
     evil->boot_id = splitmix_next(&lots);
     evil->address = world_address(world, 0);
     evil->address.port += ELSEWHERE;
-    for (const struct evil *other = members; other != NULL; other = other->next)
+    for (const struct evil *other = members; other != nullptr; other = other->next)
         evil->address.port++;
     EVIL_REQUIRE(identity_make(gossip_crypto_sodium(), world_cluster(world), name, 0, seed,
                                &evil->identity) == GOSSIP_OK);
     evil->next = members;
     members = evil;
-    world_set_tap(world, tap, NULL);
+    world_set_tap(world, tap, nullptr);
     return evil;
 }
 
@@ -144,7 +145,7 @@ struct evil *evil_double(struct world *world, unsigned node)
 
 void evil_destroy_all(struct world *world)
 {
-    while (members != NULL) {
+    while (members != nullptr) {
         struct evil *evil = members;
 
         members = evil->next;
@@ -152,7 +153,7 @@ void evil_destroy_all(struct world *world)
         gossip_identity_destroy(evil->identity);
         free(evil);
     }
-    world_set_tap(world, NULL, NULL);
+    world_set_tap(world, nullptr, nullptr);
 }
 
 struct gossip_address evil_address(const struct evil *evil)
@@ -165,9 +166,8 @@ const struct gossip_identity *evil_identity(const struct evil *evil)
     return evil->identity;
 }
 
-uint64_t evil_bytes(const struct world *world)
+uint64_t evil_bytes(const struct world *)
 {
-    (void)world;
     return bytes_to_members;
 }
 
@@ -175,12 +175,12 @@ bool evil_take(struct evil *evil, struct evil_message *ret_message)
 {
     struct evil_message *message = evil->first;
 
-    if (message == NULL)
+    if (message == nullptr)
         return false;
     *ret_message = *message;
     evil->first = message->next;
-    if (evil->first == NULL)
-        evil->last = NULL;
+    if (evil->first == nullptr)
+        evil->last = nullptr;
     free(message);
     return true;
 }
@@ -188,7 +188,7 @@ bool evil_take(struct evil *evil, struct evil_message *ret_message)
 bool evil_take_kind(struct evil *evil, unsigned node, enum message_kind kind,
                     struct evil_message *ret_message)
 {
-    for (struct evil_message *message = evil->first; message != NULL; message = message->next) {
+    for (struct evil_message *message = evil->first; message != nullptr; message = message->next) {
         if (message->kind != kind || message->from != node)
             continue;
         *ret_message = *message;
@@ -248,7 +248,7 @@ static void send_digest(struct evil *evil, unsigned node, struct wire_digest *di
     uint8_t root[16];
 
     /* It claims the node's records, or the node would take none of its events. */
-    digest_roots(gossip_crypto_sodium(), digest->exchange, (uint8_t[GOSSIP_HASH_SIZE]){0},
+    digest_roots(gossip_crypto_sodium(), digest->exchange, (uint8_t[GOSSIP_HASH_SIZE]){},
                  world_gossip(evil->world, node)->node->records.hash, &roots);
     fill(root, sizeof(root));
     digest->root = root;
@@ -284,7 +284,7 @@ static void join(struct evil *evil, unsigned node)
     size_t size;
 
     fill(evil->nonce, sizeof(evil->nonce));
-    size = greeting_write(gossip_crypto_sodium(), identity, DATAGRAM_HELLO, &hello, NULL, data);
+    size = greeting_write(gossip_crypto_sodium(), identity, DATAGRAM_HELLO, &hello, nullptr, data);
     evil->welcomed = false;
     story_inject(evil->world, node, &evil->address, data, size);
     EVIL_REQUIRE(evil->welcomed);
@@ -313,13 +313,13 @@ void evil_digest(struct evil *evil, unsigned node, const uint8_t *exchange, uint
     uint8_t entry[GOSSIP_ID_SIZE + VARINT_MAX_SIZE + GOSSIP_SHORT_HASH_SIZE];
     struct writer writer = {entry, sizeof(entry), 0, false};
 
-    if (author != NULL) {
+    if (author != nullptr) {
         uint8_t random[GOSSIP_SHORT_HASH_SIZE];
 
         fill(random, sizeof(random));
         write_bytes(&writer, author, GOSSIP_ID_SIZE);
         write_varint(&writer, have * 2);
-        write_bytes(&writer, head == NULL ? random : head, GOSSIP_SHORT_HASH_SIZE);
+        write_bytes(&writer, head == nullptr ? random : head, GOSSIP_SHORT_HASH_SIZE);
     }
     digest.authors.present = step > 1;
     digest.authors.entries = (struct wire_bytes){entry, writer.size};
@@ -333,7 +333,7 @@ unsigned evil_claim(struct evil *evil, unsigned node, const uint8_t *author, uin
     unsigned count = 0;
 
     /* A node that goes on asking within one moment would never rest. */
-    for (message = evil->first; message != NULL && count < 100; message = message->next) {
+    for (message = evil->first; message != nullptr && count < 100; message = message->next) {
         static struct wire_arena arena;
         struct wire_digest digest;
         uint8_t exchange[GOSSIP_NONCE_SIZE];
@@ -378,7 +378,7 @@ void evil_write(struct evil_author *author, const uint8_t *body, size_t size)
     if (author->count == author->capacity) {
         author->capacity = author->capacity == 0 ? 64 : author->capacity * 2;
         author->events = realloc(author->events, author->capacity * sizeof(*author->events));
-        EVIL_REQUIRE(author->events != NULL);
+        EVIL_REQUIRE(author->events != nullptr);
     }
     /* What is no frame is hashed as one that names nobody. */
     if (!frame_read(body, size, &frame))
@@ -388,7 +388,7 @@ void evil_write(struct evil_author *author, const uint8_t *body, size_t size)
     if (author->count > 0)
         event->chain = event[-1].chain;
     event->body = malloc(size + 1);
-    EVIL_REQUIRE(event->body != NULL);
+    EVIL_REQUIRE(event->body != nullptr);
     memcpy(event->body, body, size);
     event->size = size;
     chain_advance(&event->chain, gossip_crypto_sodium(), &owner, body, size, &frame);
@@ -403,8 +403,8 @@ void evil_publish(struct evil_author *author, const struct evil_entry *entries, 
     struct writer writer = {body, capacity, 0, false};
     size_t knowns = 0;
 
-    EVIL_REQUIRE(body != NULL);
-    while (knowns < count && entries[knowns].id == NULL)
+    EVIL_REQUIRE(body != nullptr);
+    while (knowns < count && entries[knowns].id == nullptr)
         knowns++;
     write_fixed(&writer, (UINT64_C(1800000000000) + world_now(author->evil->world)) << 16, 8);
     write_varint(&writer, GOSSIP_EVENT_APPLICATION);
@@ -434,7 +434,7 @@ static void show_records(struct evil *evil, unsigned node)
 
     if (number != NO_PEER && (peers->items[number]->state == GOSSIP_PEER_SILENT ||
                               records_first_waits(peers->items[number])))
-        evil_digest(evil, node, evil->nonce, 1, NULL, 0, NULL);
+        evil_digest(evil, node, evil->nonce, 1, nullptr, 0, nullptr);
 }
 
 unsigned evil_push(struct evil *evil, unsigned node, const struct evil_author *author,
@@ -444,25 +444,25 @@ unsigned evil_push(struct evil *evil, unsigned node, const struct evil_author *a
     static const struct evil_lies none;
     const struct gossip_identity *identity = author->evil->identity;
     struct wire_part part = {.run = {.present = true, .author = author->id}};
-    struct writer writer = {0};
+    struct writer writer = {};
     uint8_t seal[GOSSIP_SIGNATURE_SIZE];
     uint32_t told;
     unsigned parts = 0;
 
-    if (lies == NULL)
+    if (lies == nullptr)
         lies = &none;
     show_records(evil, node);
     for (uint64_t seq = first; seq <= last; seq++)
         writer.capacity += author->events[seq - 1].size + VARINT_MAX_SIZE;
     writer.data = malloc(writer.capacity);
-    EVIL_REQUIRE(writer.data != NULL);
+    EVIL_REQUIRE(writer.data != nullptr);
     for (uint64_t seq = first; seq <= last; seq++) {
         write_varint(&writer, author->events[seq - 1].size);
         write_bytes(&writer, author->events[seq - 1].body, author->events[seq - 1].size);
     }
     seal_sign(gossip_crypto_sodium(), author->events[last - 1].chain.hash, identity->secret, seal);
     told = lies->size == 0 ? (uint32_t)writer.size : lies->size;
-    if (lies->author != NULL)
+    if (lies->author != nullptr)
         part.run.author = lies->author;
     part.run.first = lies->first == 0 ? first : lies->first;
     part.run.last = lies->last == 0 ? last : lies->last;
@@ -477,19 +477,19 @@ unsigned evil_push(struct evil *evil, unsigned node, const struct evil_author *a
             size = told - offset;
         part.run.offset = offset;
         part.run.data = (struct wire_bytes){writer.data + offset, size};
-        part.run.previous = NULL;
-        part.run.seal = NULL;
+        part.run.previous = nullptr;
+        part.run.seal = nullptr;
         part.run.has_introduction = offset == 0 && !lies->unintroduced;
         part.run.introduction = (struct wire_introduction){
             .key = identity->key,
             .epoch = author->epoch,
             .certificate = {identity->certificate.bytes, identity->certificate.size}};
         if (offset == 0)
-            part.run.previous = lies->previous != NULL ? lies->previous
-                                : first == 1           ? zeros
-                                                       : author->events[first - 2].chain.hash;
+            part.run.previous = lies->previous != nullptr ? lies->previous
+                                : first == 1              ? zeros
+                                                          : author->events[first - 2].chain.hash;
         if (offset + size == told)
-            part.run.seal = lies->seal != NULL ? lies->seal : seal;
+            part.run.seal = lies->seal != nullptr ? lies->seal : seal;
         evil_send(evil, node, MESSAGE_PART, message,
                   wire_encode_part(&part, message, sizeof(message) - 1));
         offset += size;

@@ -7,7 +7,8 @@
 #include "gossip/format/eviction.h"
 #include "gossip/format/identity.h"
 
-enum { LIVE = 20, DAY_MS = 86400000 };
+constexpr int LIVE = 20;
+constexpr int DAY_MS = 86400000;
 
 struct member {
     uint8_t key[GOSSIP_KEY_SIZE];
@@ -75,11 +76,11 @@ static void add_event(struct fleet *fleet, struct member *member, const struct f
     size_t size = frame_size(GOSSIP_EVENT_APPLICATION, entries, count);
     struct chain before = member->chain;
     uint8_t seal[GOSSIP_SIGNATURE_SIZE];
-    struct writer stream = {0};
+    struct writer stream = {};
     struct frame frame;
 
     frame_write(body, fleet->ms++ << 16, GOSSIP_EVENT_APPLICATION, entries, count);
-    if (key != NULL) {
+    if (key != nullptr) {
         key_field_write(body + size, key);
         size += key_field_size(key);
     }
@@ -106,7 +107,7 @@ static void add_first(struct fleet *fleet, size_t number)
 
     for (size_t i = 0; i < fleet->count; i++) {
         if (count == GOSSIP_CONTEXT_ENTRIES_MAX) {
-            add_event(fleet, member, fleet->entries, count, NULL);
+            add_event(fleet, member, fleet->entries, count, nullptr);
             count = 0;
         }
         if (fleet->by_id[i] < member)
@@ -128,7 +129,7 @@ static void add_last(struct fleet *fleet, struct member *member)
 
         mention += other < member;
         if (other < member && member - other < LIVE)
-            fleet->entries[count++] = (struct frame_entry){mention, NULL, other->chain.seq};
+            fleet->entries[count++] = (struct frame_entry){mention, nullptr, other->chain.seq};
     }
     for (size_t i = 0; i < fleet->count; i++) {
         const struct member *other = fleet->by_id[i];
@@ -136,7 +137,7 @@ static void add_last(struct fleet *fleet, struct member *member)
         if (other > member && other - member < LIVE)
             fleet->entries[count++] = (struct frame_entry){0, other->id, other->chain.seq};
     }
-    add_event(fleet, member, fleet->entries, count, NULL);
+    add_event(fleet, member, fleet->entries, count, nullptr);
 }
 
 static int compare_ids(const void *a, const void *b)
@@ -158,7 +159,7 @@ void former_write(const struct gossip_cluster *cluster, size_t count, gossip_arc
                           .count = count,
                           .ms = time->ops->wall_ms(time) - (42 + count / LIVE) * (uint64_t)DAY_MS};
 
-    if (fleet.members == NULL || fleet.by_id == NULL || fleet.entries == NULL)
+    if (fleet.members == nullptr || fleet.by_id == nullptr || fleet.entries == nullptr)
         abort();
     flush(&fleet, archive_write_header(&fleet.archive, gossip_crypto_sodium(), cluster->key));
     add_members(&fleet);

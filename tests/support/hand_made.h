@@ -14,10 +14,8 @@
 #include "gossip/gossip.h"
 #include "gossip/store.h"
 
-enum {
-    HAND_AUTHORS = 4, /* Their ids ascend as their numbers do. */
-    HAND_BODY_MAX = 512,
-};
+constexpr int HAND_AUTHORS = 4; /* Their ids ascend as their numbers do. */
+constexpr int HAND_BODY_MAX = 512;
 
 /* What an author has said so far. */
 struct hand_author {
@@ -69,7 +67,7 @@ static inline void hand_write_kind(struct hand_author *authors, uint32_t author,
     assert(size + SUPERSEDES_FIELD_SIZE + payload_field_size(strlen(payload)) <=
            sizeof(ret_event->body));
     frame_write(ret_event->body, hlc, kind, entries, count);
-    if (supersedes != NULL) {
+    if (supersedes != nullptr) {
         supersedes_field_write(ret_event->body + size, supersedes);
         size += SUPERSEDES_FIELD_SIZE;
     }
@@ -89,7 +87,7 @@ static inline void hand_write(struct hand_author *authors, uint32_t author, uint
                               const uint64_t clock[HAND_AUTHORS], const char *payload,
                               struct hand_event *ret_event)
 {
-    hand_write_kind(authors, author, hlc, GOSSIP_EVENT_APPLICATION, clock, NULL, payload,
+    hand_write_kind(authors, author, hlc, GOSSIP_EVENT_APPLICATION, clock, nullptr, payload,
                     ret_event);
 }
 

@@ -29,13 +29,13 @@ static inline uint64_t random_below(uint64_t *state, uint64_t bound)
 /* Of so many rounds, as many as there is time for: under valgrind and sanitizers a tenth. */
 static inline unsigned random_rounds(unsigned all)
 {
-    return getenv("GOSSIP_TEST_SEEDS") == NULL || all < 10 ? all : all / 10;
+    return getenv("GOSSIP_TEST_SEEDS") == nullptr || all < 10 ? all : all / 10;
 }
 
 static inline uint64_t random_start(void)
 {
     const char *text = getenv("GOSSIP_TEST_SEED");
-    uint64_t seed = text == NULL ? 1 : strtoull(text, NULL, 10);
+    uint64_t seed = text == nullptr ? 1 : strtoull(text, nullptr, 10);
 
     printf("seed: GOSSIP_TEST_SEED=%" PRIu64 "\n", seed);
     return seed;

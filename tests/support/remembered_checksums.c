@@ -8,7 +8,8 @@
 
 #include "cmd/base/allocate.h"
 
-enum { LARGE = 1024, ANSWERS_MAX = 256 };
+constexpr int LARGE = 1024;
+constexpr int ANSWERS_MAX = 256;
 
 struct answer {
     uint8_t key[crypto_shorthash_KEYBYTES];

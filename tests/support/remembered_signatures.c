@@ -7,10 +7,10 @@
  * that a test makes itself, nor functions such as gossip_recover().
  */
 #include <sodium.h>
-#include <stdbool.h>
 #include <string.h>
 
-enum { QUESTION_MAX = 320, ANSWERS_MAX = 1024 };
+constexpr int QUESTION_MAX = 320;
+constexpr int ANSWERS_MAX = 1024;
 
 struct answer {
     uint8_t question[QUESTION_MAX];
@@ -19,9 +19,9 @@ struct answer {
 };
 
 /* NOLINTBEGIN(bugprone-reserved-identifier): the linker's names. */
-__typeof__(crypto_core_ed25519_is_valid_point) __real_crypto_core_ed25519_is_valid_point,
+typeof(crypto_core_ed25519_is_valid_point) __real_crypto_core_ed25519_is_valid_point,
     __wrap_crypto_core_ed25519_is_valid_point;
-__typeof__(crypto_sign_verify_detached) __real_crypto_sign_verify_detached,
+typeof(crypto_sign_verify_detached) __real_crypto_sign_verify_detached,
     __wrap_crypto_sign_verify_detached;
 
 /* Finds the answer by the first bytes of the question, which are nearly random. If the question is
@@ -52,7 +52,7 @@ int __wrap_crypto_core_ed25519_is_valid_point(const uint8_t *point)
 int __wrap_crypto_sign_verify_detached(const uint8_t *signature, const uint8_t *data,
                                        unsigned long long size, const uint8_t *key)
 {
-    enum { HEAD = crypto_sign_BYTES + crypto_sign_PUBLICKEYBYTES };
+    constexpr int HEAD = crypto_sign_BYTES + crypto_sign_PUBLICKEYBYTES;
     uint8_t question[QUESTION_MAX];
     struct answer *answer;
     bool is_known;

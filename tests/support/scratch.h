@@ -15,7 +15,7 @@ static inline int scratch_directory(const char *name, char *ret_path, size_t siz
     const char *base = access("/dev/shm", W_OK | X_OK) == 0 ? "/dev/shm" : "/tmp";
 
     snprintf(ret_path, size, "%s/gossip-%s-XXXXXX", base, name);
-    return mkdtemp(ret_path) != NULL;
+    return mkdtemp(ret_path) != nullptr;
 }
 
 #endif

@@ -11,10 +11,10 @@
 #include "cmd/sim/world/world.h"
 
 /* A world chooses its cryptography and its disks by the seed's remainder. That stays the same. */
-enum { SHIFT_SEEDS = 2520 };
+constexpr int SHIFT_SEEDS = 2520;
 
 /* NOLINTBEGIN(bugprone-reserved-identifier): the linker's names. */
-__typeof__(world_create) __real_world_create, __wrap_world_create;
+typeof(world_create) __real_world_create, __wrap_world_create;
 
 struct world *__wrap_world_create(const struct world_options *options)
 {
@@ -22,10 +22,10 @@ struct world *__wrap_world_create(const struct world_options *options)
     const char *marker = getenv("GOSSIP_TEST_SHIFTED");
     struct world_options shifted = *options;
 
-    if (marker != NULL)
+    if (marker != nullptr)
         (void)remove(marker); /* Tells scripts/shake that this test has seeds. */
-    if (shift != NULL)
-        shifted.seed += SHIFT_SEEDS * strtoull(shift, NULL, 10);
+    if (shift != nullptr)
+        shifted.seed += SHIFT_SEEDS * strtoull(shift, nullptr, 10);
     return __real_world_create(&shifted);
 }
 /* NOLINTEND(bugprone-reserved-identifier) */

@@ -12,7 +12,6 @@
 #include <err.h>
 #include <sanitizer/asan_interface.h>
 #include <sqlite3.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,12 +20,11 @@
 /* Block headers are poisoned, so functions that use them need this. */
 #define UNCHECKED __attribute__((no_sanitize("address")))
 
-enum {
-    STEP = 32,
-    BLOCK_MAX = 4608, /* A page of the database, with SQLite's notes on it. */
-    QUARANTINE = 32,  /* Freed blocks of one size that wait before the first is used again. */
-    POOL_SIZE = 64 << 20,
-};
+constexpr int STEP = 32;
+constexpr int BLOCK_MAX = 4608; /* A page of the database, with SQLite's notes on it. */
+/* Freed blocks of one size that wait before the first is used again. */
+constexpr int QUARANTINE = 32;
+constexpr int POOL_SIZE = 64 << 20;
 
 struct header {
     struct header *next; /* Of a freed block: the one that was freed after it. */
@@ -56,7 +54,8 @@ static size_t steps_of(int size)
 /* NULL for a block of the usual allocator. */
 static struct header *header_of(void *block)
 {
-    return (uintptr_t)block - (uintptr_t)pool.bytes < POOL_SIZE ? (struct header *)block - 1 : NULL;
+    return (uintptr_t)block - (uintptr_t)pool.bytes < POOL_SIZE ? (struct header *)block - 1
+                                                                : nullptr;
 }
 
 UNCHECKED static struct header *take(size_t steps)
@@ -71,7 +70,7 @@ UNCHECKED static struct header *take(size_t steps)
         return header;
     }
     if (pool.used + size + STEP > POOL_SIZE)
-        return NULL;
+        return nullptr;
     ASAN_POISON_MEMORY_REGION(pool.bytes + pool.used, size + STEP);
     header = (struct header *)(void *)(pool.bytes + pool.used + STEP) - 1;
     pool.used += size;
@@ -80,9 +79,9 @@ UNCHECKED static struct header *take(size_t steps)
 
 UNCHECKED static void *pool_malloc(int size)
 {
-    struct header *header = size <= BLOCK_MAX ? take(steps_of(size)) : NULL;
+    struct header *header = size <= BLOCK_MAX ? take(steps_of(size)) : nullptr;
 
-    if (header == NULL)
+    if (header == nullptr)
         return pool.usual.xMalloc(size);
     header->size = size;
     header->is_free = false;
@@ -96,7 +95,7 @@ UNCHECKED static void pool_free(void *block)
     struct header *header = header_of(block);
     struct queue *queue;
 
-    if (header == NULL) {
+    if (header == nullptr) {
         pool.usual.xFree(block);
         return;
     }
@@ -116,7 +115,7 @@ UNCHECKED static int pool_size(void *block)
 {
     const struct header *header = header_of(block);
 
-    return header == NULL ? pool.usual.xSize(block) : header->size;
+    return header == nullptr ? pool.usual.xSize(block) : header->size;
 }
 
 static void *pool_realloc(void *old, int size)
@@ -124,7 +123,7 @@ static void *pool_realloc(void *old, int size)
     int old_size = pool_size(old);
     void *block = pool_malloc(size);
 
-    if (block != NULL) {
+    if (block != nullptr) {
         memcpy(block, old, (size_t)(size < old_size ? size : old_size));
         pool_free(old);
     }
@@ -135,9 +134,10 @@ __attribute__((constructor)) static void install(void)
 {
     sqlite3_mem_methods methods;
 
-    if (getenv("GOSSIP_TEST_NO_POOL") != NULL)
+    if (getenv("GOSSIP_TEST_NO_POOL") != nullptr)
         return;
-    pool.bytes = mmap(NULL, POOL_SIZE, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    pool.bytes =
+        mmap(nullptr, POOL_SIZE, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     if (pool.bytes == MAP_FAILED)
         err(EXIT_FAILURE, "no pool for SQLite");
     sqlite3_config(SQLITE_CONFIG_GETMALLOC, &pool.usual);

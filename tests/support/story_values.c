@@ -14,9 +14,9 @@ struct gossip_publication story_put_of(const char *text, const char *context)
 {
     return (struct gossip_publication){.size = sizeof(struct gossip_publication),
                                        .data = text,
-                                       .data_size = text == NULL ? 0 : strlen(text),
+                                       .data_size = text == nullptr ? 0 : strlen(text),
                                        .key = STORY_KEY,
-                                       .deletes = text == NULL,
+                                       .deletes = text == nullptr,
                                        .context = context};
 }
 
@@ -47,7 +47,7 @@ const char *story_values(struct world *world, unsigned node)
     int found;
 
     text[0] = '\0';
-    assert_true(world_read(world, node, &query, NULL));
+    assert_true(world_read(world, node, &query, nullptr));
     assert_int_equal(gossip_values_open(world_gossip(world, node), &query, &values), GOSSIP_OK);
     while ((found = gossip_values_next(values, &value)) == 1) {
         size += (size_t)snprintf(text + size, sizeof(text) - size, "%s%.*s", size > 0 ? " " : "",

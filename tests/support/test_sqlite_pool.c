@@ -2,7 +2,6 @@
 #include <setjmp.h>
 #include <sqlite3.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -12,7 +11,7 @@
 #include <unistd.h>
 #include <cmocka.h>
 
-enum { SIZE = 64 };
+constexpr int SIZE = 64;
 
 static void use_well(char *block)
 {
@@ -65,7 +64,7 @@ static bool ends_well(void (*use)(char *block), char *ret_report, size_t size)
     pid_t child;
 
     assert_non_null(report);
-    fflush(NULL);
+    fflush(nullptr);
     child = fork();
     assert_true(child >= 0);
     if (child == 0) {
@@ -80,7 +79,7 @@ static bool ends_well(void (*use)(char *block), char *ret_report, size_t size)
     return status == 0;
 }
 
-static void test_mistakes_are_found(void **state)
+static void test_mistakes_are_found(void **)
 {
     static const struct {
         void (*use)(char *block);
@@ -94,15 +93,14 @@ static void test_mistakes_are_found(void **state)
     };
     char report[4096];
 
-    (void)state;
-    if (getenv("GOSSIP_TEST_NO_POOL") != NULL) {
+    if (getenv("GOSSIP_TEST_NO_POOL") != nullptr) {
         print_message("GOSSIP_TEST_NO_POOL is set, so there is no pool to test\n");
         skip();
     }
     assert_true(ends_well(use_well, report, sizeof(report)));
     for (size_t i = 0; i < sizeof(mistakes) / sizeof(mistakes[0]); i++) {
         if (ends_well(mistakes[i].use, report, sizeof(report)) ||
-            strstr(report, mistakes[i].report) == NULL)
+            strstr(report, mistakes[i].report) == nullptr)
             fail_msg("mistake %zu is not found as \"%s\": %s", i, mistakes[i].report, report);
     }
 }
@@ -111,5 +109,5 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_mistakes_are_found)};
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -176,7 +176,7 @@ void town_send_bytes(struct town *town, unsigned from, unsigned to, const uint8_
 size_t town_seal_box(struct town *town, unsigned from, unsigned to, const uint8_t *plain,
                      size_t size, uint8_t ret_data[GOSSIP_DATAGRAM_MAX])
 {
-    uint8_t nonce[GOSSIP_BOX_NONCE_SIZE] = {0};
+    uint8_t nonce[GOSSIP_BOX_NONCE_SIZE] = {};
     const struct box_header header = {town->identities[to]->node, town->identities[from]->node, 1,
                                       ++town->box_count};
     uint8_t key[32];
@@ -240,13 +240,13 @@ void town_show_author(struct town *town, unsigned from, unsigned author, uint64_
 void town_send_run(struct town *town, unsigned from, unsigned author, uint64_t first, uint64_t last,
                    enum alteration alteration)
 {
-    uint8_t previous[GOSSIP_HASH_SIZE] = {0};
+    uint8_t previous[GOSSIP_HASH_SIZE] = {};
     uint8_t seal[GOSSIP_SIGNATURE_SIZE];
     uint8_t stream[GOSSIP_PLAIN_MAX];
     uint8_t plain[GOSSIP_PLAIN_MAX] = {MESSAGE_PART};
     uint8_t id[GOSSIP_ID_SIZE];
     struct writer writer = {stream, sizeof(stream), 0, false};
-    struct wire_part part = {0};
+    struct wire_part part = {};
     size_t size;
 
     memcpy(id, town->authors[author].id, sizeof(id));
@@ -288,7 +288,8 @@ void town_send_hello(struct town *town, unsigned from, uint64_t boot, uint64_t b
         .nonce = nonce,
     };
     uint8_t data[GOSSIP_HELLO_SIZE];
-    size_t size = greeting_write(standin_crypto(), identity, DATAGRAM_HELLO, &message, NULL, data);
+    size_t size =
+        greeting_write(standin_crypto(), identity, DATAGRAM_HELLO, &message, nullptr, data);
 
     town_send_bytes(town, from, UINT_MAX, data, size);
 }
@@ -408,8 +409,8 @@ void town_require_found(const struct crime *crimes, size_t count)
             fail_msg("crime %zu: %s, not %s: %s", i, invariant_name(violation->invariant),
                      invariant_name(crimes[i].invariant), violation->witness);
         for (size_t j = 0; j < 2; j++) {
-            if (crimes[i].witness[j] != NULL &&
-                strstr(violation->witness, crimes[i].witness[j]) == NULL)
+            if (crimes[i].witness[j] != nullptr &&
+                strstr(violation->witness, crimes[i].witness[j]) == nullptr)
                 fail_msg("crime %zu: no \"%s\" in: %s", i, crimes[i].witness[j],
                          violation->witness);
         }

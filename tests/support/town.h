@@ -11,13 +11,11 @@
 #include "cmd/sim/checker/checker.h"
 #include "tests/support/hand_made.h"
 
-enum {
-    TOWN_NODES = 3,
-    TOWN_EVENTS_MAX = 8,
-    TOWN_DELIVERY_RECORDS = 3,
-    TOWN_SECOND_EPOCH = TOWN_NODES, /* An author of n1's key, when it has opened it. */
-    TOWN_WALL_MS = 1000000,
-};
+constexpr int TOWN_NODES = 3;
+constexpr int TOWN_EVENTS_MAX = 8;
+constexpr int TOWN_DELIVERY_RECORDS = 3;
+constexpr int TOWN_SECOND_EPOCH = TOWN_NODES; /* An author of n1's key, when it has opened it. */
+constexpr int TOWN_WALL_MS = 1000000;
 
 /* The town, and what each of its nodes has so far. */
 struct town {

@@ -36,7 +36,7 @@ static const struct field *find(const struct vectors *vectors, const char *name)
     for (size_t i = 0; i < vectors->count; i++)
         if (strcmp(vectors->fields[i].name, name) == 0)
             return &vectors->fields[i];
-    return NULL;
+    return nullptr;
 }
 
 /* line: "name = hex", or "name =" where there are no bytes. */
@@ -46,13 +46,13 @@ static void read_field(struct vectors *vectors, const char *line)
     const char *hex;
     struct field field;
 
-    if (end == NULL || (end[2] != '\0' && end[2] != ' '))
+    if (end == nullptr || (end[2] != '\0' && end[2] != ' '))
         fail_msg("%s: not a field: %s", vectors->path, line);
     hex = end[2] == ' ' ? end + 3 : end + 2;
     field.size = strlen(hex) / 2;
     field.name = strndup(line, (size_t)(end - line));
     field.data = malloc(field.size > 0 ? field.size : 1);
-    if (field.name == NULL || field.data == NULL)
+    if (field.name == nullptr || field.data == nullptr)
         fail_msg("out of memory");
     for (size_t i = 0; i < field.size; i++) {
         int high = hex_digit(hex[2 * i]);
@@ -62,10 +62,10 @@ static void read_field(struct vectors *vectors, const char *line)
             fail_msg("%s: %s is not hex", vectors->path, field.name);
         field.data[i] = (uint8_t)(high << 4 | low);
     }
-    if (strlen(hex) % 2 != 0 || find(vectors, field.name) != NULL)
+    if (strlen(hex) % 2 != 0 || find(vectors, field.name) != nullptr)
         fail_msg("%s: %s has half a byte, or stands twice", vectors->path, field.name);
     vectors->fields = realloc(vectors->fields, (vectors->count + 1) * sizeof(field));
-    if (vectors->fields == NULL)
+    if (vectors->fields == nullptr)
         fail_msg("out of memory");
     vectors->fields[vectors->count++] = field;
 }
@@ -73,16 +73,16 @@ static void read_field(struct vectors *vectors, const char *line)
 struct vectors *vectors_open(const char *name)
 {
     struct vectors *vectors = calloc(1, sizeof(*vectors));
-    char *line = NULL;
+    char *line = nullptr;
     size_t capacity = 0;
     ssize_t length;
     FILE *file;
 
-    if (vectors == NULL)
+    if (vectors == nullptr)
         fail_msg("out of memory");
     snprintf(vectors->path, sizeof(vectors->path), "%s/%s.txt", VECTORS_DIR, name);
     file = fopen(vectors->path, "r");
-    if (file == NULL)
+    if (file == nullptr)
         fail_msg("%s: %s", vectors->path, strerror(errno));
     while ((length = getline(&line, &capacity, file)) >= 0) {
         if (length > 0 && line[length - 1] == '\n')
@@ -99,7 +99,7 @@ struct vectors *vectors_open(const char *name)
 
 void vectors_close(struct vectors *vectors)
 {
-    if (vectors == NULL)
+    if (vectors == nullptr)
         return;
     for (size_t i = 0; i < vectors->count; i++) {
         free(vectors->fields[i].name);
@@ -113,7 +113,7 @@ const uint8_t *vectors_get(const struct vectors *vectors, const char *field, siz
 {
     const struct field *found = find(vectors, field);
 
-    if (found == NULL)
+    if (found == nullptr)
         fail_msg("%s: there is no %s", vectors->path, field);
     *ret_size = found->size;
     return found->data;
@@ -136,10 +136,10 @@ uint64_t vectors_number(const struct vectors *vectors, const char *field)
 
 bool vectors_has(const struct vectors *vectors, const char *field)
 {
-    return find(vectors, field) != NULL;
+    return find(vectors, field) != nullptr;
 }
 
 const char *vectors_field(const struct vectors *vectors, size_t index)
 {
-    return index < vectors->count ? vectors->fields[index].name : NULL;
+    return index < vectors->count ? vectors->fields[index].name : nullptr;
 }

@@ -5,7 +5,6 @@
 #ifndef TESTS_VECTORS_H
 #define TESTS_VECTORS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

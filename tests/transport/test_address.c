@@ -10,7 +10,7 @@
 
 #include "gossip/gossip.h"
 
-static void test_parse(void **state)
+static void test_parse(void **)
 {
     static const struct {
         const char *text;
@@ -30,55 +30,54 @@ static void test_parse(void **state)
         {"4you.example:7001", true, ADDRESS_HOST_NAME, 7001, "4you.example"},
         {"0xyz:7001", true, ADDRESS_HOST_NAME, 7001, "0xyz"},
         /* Ports. */
-        {"", false, 0, 0, NULL},
-        {"localhost", false, 0, 0, NULL},
-        {"localhost:", false, 0, 0, NULL},
-        {"localhost:65536", false, 0, 0, NULL},
-        {"localhost:99999", false, 0, 0, NULL},
-        {"localhost:100000", false, 0, 0, NULL},
-        {"localhost:18446744073709551617", false, 0, 0, NULL},
-        {"localhost:07001", false, 0, 0, NULL},
-        {"localhost:00", false, 0, 0, NULL},
-        {"localhost:+7", false, 0, 0, NULL},
-        {"localhost:-1", false, 0, 0, NULL},
-        {"localhost: 7", false, 0, 0, NULL},
-        {"localhost:7 ", false, 0, 0, NULL},
-        {"localhost:0x7", false, 0, 0, NULL},
-        {"localhost:http", false, 0, 0, NULL},
+        {"", false, 0, 0, nullptr},
+        {"localhost", false, 0, 0, nullptr},
+        {"localhost:", false, 0, 0, nullptr},
+        {"localhost:65536", false, 0, 0, nullptr},
+        {"localhost:99999", false, 0, 0, nullptr},
+        {"localhost:100000", false, 0, 0, nullptr},
+        {"localhost:18446744073709551617", false, 0, 0, nullptr},
+        {"localhost:07001", false, 0, 0, nullptr},
+        {"localhost:00", false, 0, 0, nullptr},
+        {"localhost:+7", false, 0, 0, nullptr},
+        {"localhost:-1", false, 0, 0, nullptr},
+        {"localhost: 7", false, 0, 0, nullptr},
+        {"localhost:7 ", false, 0, 0, nullptr},
+        {"localhost:0x7", false, 0, 0, nullptr},
+        {"localhost:http", false, 0, 0, nullptr},
         /* IPv6. */
-        {"::1:7001", false, 0, 0, NULL},
-        {"::1", false, 0, 0, NULL},
-        {"[::1]", false, 0, 0, NULL},
-        {"[::1]7001", false, 0, 0, NULL},
-        {"[::1:7001", false, 0, 0, NULL},
-        {"[]:7001", false, 0, 0, NULL},
-        {"[127.0.0.1]:7001", false, 0, 0, NULL},
-        {"[localhost]:7001", false, 0, 0, NULL},
-        {"[::1%lo]:7001", false, 0, 0, NULL},
-        {"[1::2::3]:7001", false, 0, 0, NULL},
+        {"::1:7001", false, 0, 0, nullptr},
+        {"::1", false, 0, 0, nullptr},
+        {"[::1]", false, 0, 0, nullptr},
+        {"[::1]7001", false, 0, 0, nullptr},
+        {"[::1:7001", false, 0, 0, nullptr},
+        {"[]:7001", false, 0, 0, nullptr},
+        {"[127.0.0.1]:7001", false, 0, 0, nullptr},
+        {"[localhost]:7001", false, 0, 0, nullptr},
+        {"[::1%lo]:7001", false, 0, 0, nullptr},
+        {"[1::2::3]:7001", false, 0, 0, nullptr},
         /* Other ways to write IPv4, which people read as something else. */
-        {"127.1:7001", false, 0, 0, NULL},
-        {"2130706433:7001", false, 0, 0, NULL},
-        {"0x7f.0.0.1:7001", false, 0, 0, NULL},
-        {"127.0.0.0x1:7001", false, 0, 0, NULL},
-        {"0x7f000001:7001", false, 0, 0, NULL},
-        {"127.0.0.256:7001", false, 0, 0, NULL},
-        {"127.0.0.01:7001", false, 0, 0, NULL},
-        {"1.2.3.4.5:7001", false, 0, 0, NULL},
+        {"127.1:7001", false, 0, 0, nullptr},
+        {"2130706433:7001", false, 0, 0, nullptr},
+        {"0x7f.0.0.1:7001", false, 0, 0, nullptr},
+        {"127.0.0.0x1:7001", false, 0, 0, nullptr},
+        {"0x7f000001:7001", false, 0, 0, nullptr},
+        {"127.0.0.256:7001", false, 0, 0, nullptr},
+        {"127.0.0.01:7001", false, 0, 0, nullptr},
+        {"1.2.3.4.5:7001", false, 0, 0, nullptr},
         /* Names. */
-        {".:7001", false, 0, 0, NULL},
-        {"a..b:7001", false, 0, 0, NULL},
-        {".a:7001", false, 0, 0, NULL},
-        {"-a:7001", false, 0, 0, NULL},
-        {"a b:7001", false, 0, 0, NULL},
-        {"a\n:7001", false, 0, 0, NULL},
+        {".:7001", false, 0, 0, nullptr},
+        {"a..b:7001", false, 0, 0, nullptr},
+        {".a:7001", false, 0, 0, nullptr},
+        {"-a:7001", false, 0, 0, nullptr},
+        {"a b:7001", false, 0, 0, nullptr},
+        {"a\n:7001", false, 0, 0, nullptr},
         {"b\xc3\xbc"
          "cher.example:7001",
-         false, 0, 0, NULL},
-        {"a/b:7001", false, 0, 0, NULL},
+         false, 0, 0, nullptr},
+        {"a/b:7001", false, 0, 0, nullptr},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct address_parts parts;
         const char *reason = "";
@@ -100,13 +99,12 @@ static void test_parse(void **state)
     }
 }
 
-static void test_longest_name(void **state)
+static void test_longest_name(void **)
 {
     struct address_parts parts;
     const char *reason;
     char text[ADDRESS_NAME_MAX + 8];
 
-    (void)state;
     memset(text, 'a', sizeof(text));
     memcpy(text + ADDRESS_NAME_MAX, ":1", 3);
     assert_int_equal(address_parse(text, &parts, &reason), GOSSIP_OK);
@@ -115,7 +113,7 @@ static void test_longest_name(void **state)
     assert_int_equal(address_parse(text, &parts, &reason), GOSSIP_ERR_INVALID);
 }
 
-static void test_text_both_ways(void **state)
+static void test_text_both_ways(void **)
 {
     static const struct {
         const char *read;
@@ -137,7 +135,6 @@ static void test_text_both_ways(void **state)
          "[ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff]:65535"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct gossip_address address;
         struct gossip_address again;
@@ -153,13 +150,12 @@ static void test_text_both_ways(void **state)
 }
 
 /* Else datagrams would leave by an interface that the user has not named. */
-static void test_zone_that_does_not_fit_is_refused(void **state)
+static void test_zone_that_does_not_fit_is_refused(void **)
 {
     static const char *const texts[] = {"[fe80::1%nosuch0]:1", "[fe80::1%0]:1", "[fe80::1%1x]:1",
                                         "[fe80::1%4294967297]:1", "[2001:db8::1%1]:1"};
     struct gossip_address address;
 
-    (void)state;
     for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
         assert_int_equal(address_from_text(texts[i], &address), GOSSIP_ERR_INVALID);
 }
@@ -174,11 +170,10 @@ static uint64_t draw(uint64_t *seed)
 }
 
 /* Whatever the address: its text fits, reads back as the same, and so does its socket form. */
-static void test_all_forms_agree(void **state)
+static void test_all_forms_agree(void **)
 {
     uint64_t seed = 20250117;
 
-    (void)state;
     print_message("seed %llu\n", (unsigned long long)seed);
     for (int i = 0; i < 20000; i++) {
         struct gossip_address address = {.port = (uint16_t)(draw(&seed) % UINT16_MAX + 1)};
@@ -210,19 +205,18 @@ static void test_all_forms_agree(void **state)
     }
 }
 
-static void test_from_text_refuses_what_is_no_address(void **state)
+static void test_from_text_refuses_what_is_no_address(void **)
 {
     static const char *const cases[] = {":7001", "localhost:7001", "127.0.0.1:0", "[::1]:0", "x"};
     struct gossip_address address = {.port = 42};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         assert_int_equal(address_from_text(cases[i], &address), GOSSIP_ERR_INVALID);
         assert_int_equal(address.port, 42);
     }
 }
 
-static void test_kinds(void **state)
+static void test_kinds(void **)
 {
     static const struct {
         const char *text;
@@ -237,7 +231,6 @@ static void test_kinds(void **state)
         {"[fec0::1]:1", false, false, false}, {"[fd00::1]:1", false, false, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct gossip_address address;
 
@@ -260,5 +253,5 @@ int main(void)
         cmocka_unit_test(test_kinds),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -14,7 +14,9 @@
 #include "gossip/gossip.h"
 #include "transport/address.h"
 
-enum { QUEUE_MAX = 8192, MANY = 5000, SEED = 7 };
+constexpr int QUEUE_MAX = 8192;
+constexpr int MANY = 5000;
+constexpr int SEED = 7;
 
 struct packet {
     struct gossip_address peer;
@@ -47,9 +49,8 @@ struct world {
     struct gossip_transport *faults;
 };
 
-static int script_poll_fd(struct gossip_transport *transport)
+static int script_poll_fd(struct gossip_transport *)
 {
-    (void)transport;
     return -1;
 }
 
@@ -90,9 +91,8 @@ static void script_send(struct gossip_transport *transport, const struct gossip_
     }
 }
 
-static void script_address(struct gossip_transport *transport, struct gossip_address *ret_address)
+static void script_address(struct gossip_transport *, struct gossip_address *ret_address)
 {
-    (void)transport;
     assert_int_equal(address_from_text("127.0.0.1:7001", ret_address), GOSSIP_OK);
 }
 
@@ -225,13 +225,12 @@ static bool is_readable(struct world *world)
     return count == 1;
 }
 
-static void test_nothing(void **state)
+static void test_nothing(void **)
 {
     struct world *world = make_world();
     struct gossip_transport_stats stats;
     struct gossip_address address;
 
-    (void)state;
     arrives(world, "127.0.0.1:7002", 1);
     arrives(world, "127.0.0.1:7003", 2);
     sends(world, "127.0.0.1:7002", 3);
@@ -247,7 +246,7 @@ static void test_nothing(void **state)
 }
 
 /* The first that fits holds, by address, port and direction. */
-static void test_cut(void **state)
+static void test_cut(void **)
 {
     struct world *world = make_world();
     struct fault faults[] = {
@@ -257,7 +256,6 @@ static void test_cut(void **state)
         {.is_any_peer = true, .is_out = true, .is_cut = true},
     };
 
-    (void)state;
     faults[2].peer.port = 0;
     faults_set(world->faults, faults, 4);
     arrives(world, "127.0.0.1:7002", 1);
@@ -272,7 +270,7 @@ static void test_cut(void **state)
     assert_sent(world, "1");
     assert_int_equal(stats_of(world).cut, 5);
 
-    faults_set(world->faults, NULL, 0);
+    faults_set(world->faults, nullptr, 0);
     arrives(world, "127.0.0.1:7002", 6);
     assert_received(world, "6");
     sends(world, "127.0.0.1:7003", 7);
@@ -280,14 +278,13 @@ static void test_cut(void **state)
     destroy_world(world);
 }
 
-static void test_cut_follows_its_node_and_no_other(void **state)
+static void test_cut_follows_its_node_and_no_other(void **)
 {
     enum { NAMED = 1, NEIGHBOUR, SUCCESSOR };
     struct world *world = make_world();
     struct fault fault = {
         .peer = peer("10.0.0.1:7001"), .is_in = true, .is_out = true, .is_cut = true};
 
-    (void)state;
     faults_set(world->faults, &fault, 1);
     box_arrives(world, "10.0.0.1:7001", 1, NAMED);
     box_arrives(world, "10.0.0.1:40001", 2, NAMED);
@@ -310,13 +307,12 @@ static void test_cut_follows_its_node_and_no_other(void **state)
     destroy_world(world);
 }
 
-static void test_cut_knows_its_node_from_the_start(void **state)
+static void test_cut_knows_its_node_from_the_start(void **)
 {
     struct world *world = make_world();
     struct fault fault = {.peer = peer("10.0.0.1:7001"), .is_in = true, .is_cut = true};
     struct gossip_address elsewhere = peer("10.0.0.1:40002");
 
-    (void)state;
     faults_set(world->faults, &fault, 1);
     faults_note_node(world->faults, &elsewhere, (uint8_t[GOSSIP_ID_SIZE]){2});
     assert_int_equal(stats_of(world).unmatched, 1);
@@ -328,12 +324,11 @@ static void test_cut_knows_its_node_from_the_start(void **state)
     destroy_world(world);
 }
 
-static void test_delay(void **state)
+static void test_delay(void **)
 {
     struct world *world = make_world();
     struct fault fault = {.is_any_peer = true, .is_in = true, .is_out = true, .latency_ms = 50};
 
-    (void)state;
     faults_set(world->faults, &fault, 1);
     arrives(world, "127.0.0.1:7002", 1);
     sends(world, "127.0.0.1:7002", 1);
@@ -350,7 +345,7 @@ static void test_delay(void **state)
     assert_sent(world, "1");
 
     /* What is under way keeps its time; what comes now takes none. */
-    faults_set(world->faults, NULL, 0);
+    faults_set(world->faults, nullptr, 0);
     arrives(world, "127.0.0.1:7003", 3);
     assert_received(world, "3");
     world->clock.ms += 20;
@@ -361,12 +356,11 @@ static void test_delay(void **state)
 }
 
 /* What is due makes the descriptor readable, though nothing has come. */
-static void test_descriptor(void **state)
+static void test_descriptor(void **)
 {
     struct world *world = make_world();
     struct fault fault = {.is_any_peer = true, .is_in = true, .latency_ms = 60000};
 
-    (void)state;
     faults_set(world->faults, &fault, 1);
     arrives(world, "127.0.0.1:7002", 1);
     assert_received(world, "");
@@ -379,13 +373,12 @@ static void test_descriptor(void **state)
     destroy_world(world);
 }
 
-static void test_cut_takes_what_flies(void **state)
+static void test_cut_takes_what_flies(void **)
 {
     struct world *world = make_world();
     struct fault late = {.is_any_peer = true, .is_in = true, .is_out = true, .latency_ms = 10};
     struct fault cut = {.is_any_peer = true, .is_in = true, .is_out = true, .is_cut = true};
 
-    (void)state;
     faults_set(world->faults, &late, 1);
     arrives(world, "127.0.0.1:7002", 1);
     sends(world, "127.0.0.1:7002", 1);
@@ -399,7 +392,7 @@ static void test_cut_takes_what_flies(void **state)
 }
 
 /* Jitter lets later ones overtake; each is there once, and within the time that was said. */
-static void test_jitter(void **state)
+static void test_jitter(void **)
 {
     struct world *world = make_world();
     struct fault fault = {.is_any_peer = true, .is_in = true, .latency_ms = 10, .jitter_ms = 40};
@@ -408,7 +401,6 @@ static void test_jitter(void **state)
     bool overtakes = false;
     size_t total = 0;
 
-    (void)state;
     faults_set(world->faults, &fault, 1);
     for (unsigned i = 0; i < 100; i++)
         arrives(world, "127.0.0.1:7002", i);
@@ -430,7 +422,7 @@ static void test_jitter(void **state)
 
 /* Shares are met: by binomial chance, five sigma away from what was said would be one in a million;
  * the seed is fixed. */
-static void test_shares(void **state)
+static void test_shares(void **)
 {
     struct world *world = make_world();
     struct fault faults[] = {
@@ -440,7 +432,6 @@ static void test_shares(void **state)
     };
     uint8_t found[QUEUE_MAX];
 
-    (void)state;
     faults_set(world->faults, faults, 3);
     for (unsigned i = 0; i < MANY; i++)
         arrives(world, "127.0.0.1:7002", 1);
@@ -459,13 +450,12 @@ static void test_shares(void **state)
 }
 
 /* What is too much is lost and counted, and memory is bounded. */
-static void test_overflow(void **state)
+static void test_overflow(void **)
 {
     struct world *world = make_world();
     struct fault fault = {.is_any_peer = true, .is_in = true, .latency_ms = 10};
     uint8_t found[QUEUE_MAX];
 
-    (void)state;
     faults_set(world->faults, &fault, 1);
     for (unsigned i = 0; i < FAULTS_ON_THEIR_WAY + 100; i++)
         arrives(world, "127.0.0.1:7002", 1);
@@ -476,14 +466,13 @@ static void test_overflow(void **state)
     destroy_world(world);
 }
 
-static void test_failures(void **state)
+static void test_failures(void **)
 {
     struct world *world = make_world();
-    struct gossip_transport *other = NULL;
+    struct gossip_transport *other = nullptr;
     struct gossip_datagram datagram;
     struct fault fault = {.is_any_peer = true, .is_in = true, .latency_ms = 1};
 
-    (void)state;
     world->clock.has_no_random = true;
     assert_int_equal(faults_open(&world->script.base, &world->clock.base, &other), GOSSIP_ERR_IO);
     assert_null(other);
@@ -517,5 +506,5 @@ int main(void)
         cmocka_unit_test(test_failures),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

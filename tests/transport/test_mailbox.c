@@ -87,7 +87,7 @@ static struct gossip_result finish(struct gossip_post *made)
     return result;
 }
 
-static void test_way_of_a_post(void **state)
+static void test_way_of_a_post(void **)
 {
     struct place place;
     struct gossip_post *first;
@@ -95,8 +95,7 @@ static void test_way_of_a_post(void **state)
     struct gossip_result result = {.error = 1};
     struct gossip_event event;
 
-    (void)state;
-    start(&place, NULL);
+    start(&place, nullptr);
     assert_false(is_readable(&place));
     first = post(&place, "one");
     assert_true(is_readable(&place));
@@ -122,14 +121,13 @@ static void test_way_of_a_post(void **state)
 }
 
 /* The thread that runs the gossip may publish too. */
-static void test_own_publications_are_told_apart(void **state)
+static void test_own_publications_are_told_apart(void **)
 {
     struct place place;
     struct gossip_post *made;
     uint64_t tickets[2];
 
-    (void)state;
-    start(&place, NULL);
+    start(&place, nullptr);
     made = post(&place, "posted");
     assert_int_equal(gossip_publish(place.gossip, "own", 3, &tickets[0]), GOSSIP_OK);
     gossip_mailbox_take(place.mailbox, place.gossip);
@@ -140,7 +138,7 @@ static void test_own_publications_are_told_apart(void **state)
 }
 
 /* A post that waits for other members holds no later one up. */
-static void test_post_is_overtaken(void **state)
+static void test_post_is_overtaken(void **)
 {
     struct gossip_publication waits = {
         .size = sizeof(waits), .received_by = 1, .timeout_ms = 86400000};
@@ -148,8 +146,7 @@ static void test_post_is_overtaken(void **state)
     struct gossip_result result;
     struct place place;
 
-    (void)state;
-    start(&place, NULL);
+    start(&place, nullptr);
     assert_int_equal(gossip_mailbox_post_with(place.mailbox, &waits, &posts[0]), GOSSIP_OK);
     for (uint64_t seq = 2; seq < 4; seq++) {
         posts[1] = post(&place, "plain");
@@ -159,7 +156,7 @@ static void test_post_is_overtaken(void **state)
     waits.timeout_ms = 1;
     assert_int_equal(gossip_mailbox_post_with(place.mailbox, &waits, &posts[2]), GOSSIP_OK);
     while (turn(&place) == 0)
-        poll(NULL, 0, gossip_timeout_ms(place.gossip));
+        poll(nullptr, 0, gossip_timeout_ms(place.gossip));
     result = finish(posts[2]);
     assert_int_equal(result.error, GOSSIP_ERR_UNCONFIRMED);
     assert_int_equal(result.dot.seq, 4);
@@ -169,15 +166,14 @@ static void test_post_is_overtaken(void **state)
 }
 
 /* Those that wait for other members have a limit of their own. */
-static void test_unconfirmed_are_bounded(void **state)
+static void test_unconfirmed_are_bounded(void **)
 {
     struct gossip_publication waits = {
         .size = sizeof(waits), .received_by = 1, .timeout_ms = 86400001};
     struct place place;
     uint64_t ticket;
 
-    (void)state;
-    start(&place, NULL);
+    start(&place, nullptr);
     assert_int_equal(gossip_publish_with(place.gossip, &waits, &ticket), GOSSIP_ERR_INVALID);
     waits.timeout_ms--;
     for (unsigned i = 0; i < 16384; i++)
@@ -188,15 +184,14 @@ static void test_unconfirmed_are_bounded(void **state)
     end(&place);
 }
 
-static void test_what_cannot_be_published_is_told(void **state)
+static void test_what_cannot_be_published_is_told(void **)
 {
     struct place place;
     struct gossip_post *good;
     struct gossip_post *large;
     char text[102];
 
-    (void)state;
-    start(&place, NULL);
+    start(&place, nullptr);
     memset(text, 'x', 101);
     text[101] = '\0';
     large = post(&place, text);
@@ -207,15 +202,14 @@ static void test_what_cannot_be_published_is_told(void **state)
     end(&place);
 }
 
-static void test_room_is_bounded(void **state)
+static void test_room_is_bounded(void **)
 {
     const struct gossip_mailbox_options options = {
         .size = sizeof(options), .posts_max = 3, .bytes_max = 10};
     struct place place;
     struct gossip_post *posts[3];
-    struct gossip_post *more = NULL;
+    struct gossip_post *more = nullptr;
 
-    (void)state;
     start(&place, &options);
     assert_int_equal(gossip_mailbox_post(place.mailbox, "eleven byte", 11, &more),
                      GOSSIP_ERR_LIMIT);
@@ -242,44 +236,41 @@ static void test_room_is_bounded(void **state)
     end(&place);
 }
 
-static void test_options_are_checked(void **state)
+static void test_options_are_checked(void **)
 {
     struct gossip_mailbox_options options = {.size = sizeof(options) - 1};
-    struct gossip_mailbox *mailbox = NULL;
+    struct gossip_mailbox *mailbox = nullptr;
 
-    (void)state;
     assert_int_equal(gossip_mailbox_open(&options, &mailbox), GOSSIP_ERR_INVALID);
     assert_null(mailbox);
-    gossip_mailbox_close(NULL);
-    gossip_post_destroy(NULL);
+    gossip_mailbox_close(nullptr);
+    gossip_post_destroy(nullptr);
 }
 
-static void test_no_descriptor_is_left(void **state)
+static void test_no_descriptor_is_left(void **)
 {
-    struct gossip_mailbox *mailbox = NULL;
+    struct gossip_mailbox *mailbox = nullptr;
     struct rlimit limit;
     struct rlimit none;
 
-    (void)state;
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &limit), 0);
     none = (struct rlimit){.rlim_cur = 0, .rlim_max = limit.rlim_max};
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &none), 0);
-    assert_int_equal(gossip_mailbox_open(NULL, &mailbox), GOSSIP_ERR_IO);
+    assert_int_equal(gossip_mailbox_open(nullptr, &mailbox), GOSSIP_ERR_IO);
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &limit), 0);
     assert_null(mailbox);
 }
 
 /* What waits to be taken, what was taken and what nobody asks for: each has an end. */
-static void test_stop_ends_all(void **state)
+static void test_stop_ends_all(void **)
 {
     struct place place;
     struct gossip_post *answered;
     struct gossip_post *taken;
     struct gossip_post *posted;
-    struct gossip_post *late = NULL;
+    struct gossip_post *late = nullptr;
 
-    (void)state;
-    start(&place, NULL);
+    start(&place, nullptr);
     answered = post(&place, "answered");
     assert_int_equal(turn(&place), 1);
     taken = post(&place, "taken");
@@ -299,14 +290,13 @@ static void test_stop_ends_all(void **state)
 }
 
 /* At an orderly end, what has no result is in no store. */
-static void test_stopped_is_not_written(void **state)
+static void test_stopped_is_not_written(void **)
 {
     struct place place;
     struct gossip_post *taken;
     struct gossip_event event;
 
-    (void)state;
-    start(&place, NULL);
+    start(&place, nullptr);
     taken = post(&place, "taken");
     gossip_mailbox_take(place.mailbox, place.gossip);
     gossip_mailbox_stop(place.mailbox, GOSSIP_ERR_STOPPED);
@@ -315,7 +305,9 @@ static void test_stopped_is_not_written(void **state)
     end(&place);
 }
 
-enum { THREADS = 4, POSTS = 150, UNDER_WAY = 8 };
+constexpr int THREADS = 4;
+constexpr int POSTS = 150;
+constexpr int UNDER_WAY = 8;
 
 struct poster {
     struct gossip_mailbox *mailbox;
@@ -365,11 +357,11 @@ static void *run_poster(void *context)
     }
     while (oldest < next)
         collect(poster, posts, &oldest);
-    return NULL;
+    return nullptr;
 }
 
 /* All is written once, in each thread's order, and each is told its own dot. */
-static void test_threads_post_at_once(void **state)
+static void test_threads_post_at_once(void **)
 {
     const struct gossip_mailbox_options options = {.size = sizeof(options), .posts_max = 20};
     static struct poster posters[THREADS];
@@ -377,11 +369,10 @@ static void test_threads_post_at_once(void **state)
     pthread_t threads[THREADS];
     size_t answered = 0;
 
-    (void)state;
     start(&place, &options);
     for (unsigned i = 0; i < THREADS; i++) {
         posters[i] = (struct poster){.mailbox = place.mailbox, .number = i};
-        assert_int_equal(pthread_create(&threads[i], NULL, run_poster, &posters[i]), 0);
+        assert_int_equal(pthread_create(&threads[i], nullptr, run_poster, &posters[i]), 0);
     }
     while (answered < (size_t)THREADS * POSTS) {
         struct pollfd wait = {.fd = gossip_mailbox_poll_fd(place.mailbox), .events = POLLIN};
@@ -390,7 +381,7 @@ static void test_threads_post_at_once(void **state)
         answered += turn(&place);
     }
     for (unsigned i = 0; i < THREADS; i++) {
-        assert_int_equal(pthread_join(threads[i], NULL), 0);
+        assert_int_equal(pthread_join(threads[i], nullptr), 0);
         assert_int_equal(posters[i].error, GOSSIP_OK);
         for (unsigned j = 0; j < POSTS; j++) {
             const struct gossip_result *result = &posters[i].results[j];
@@ -414,22 +405,21 @@ static void *wait_long(void *context)
 {
     static struct gossip_result result;
 
-    return gossip_post_wait(context, 60000, &result) == 1 ? &result : NULL;
+    return gossip_post_wait(context, 60000, &result) == 1 ? &result : nullptr;
 }
 
 /* Who waits is woken by a stop, and not at the end of its patience. */
-static void test_stop_wakes_who_waits(void **state)
+static void test_stop_wakes_who_waits(void **)
 {
     struct place place;
     struct gossip_post *posts[THREADS];
     pthread_t threads[THREADS];
 
-    (void)state;
-    start(&place, NULL);
+    start(&place, nullptr);
     for (unsigned i = 0; i < THREADS; i++) {
         void *context = posts[i] = post(&place, "never taken");
 
-        assert_int_equal(pthread_create(&threads[i], NULL, wait_long, context), 0);
+        assert_int_equal(pthread_create(&threads[i], nullptr, wait_long, context), 0);
     }
     gossip_mailbox_stop(place.mailbox, GOSSIP_ERR_STOPPED);
     for (unsigned i = 0; i < THREADS; i++) {
@@ -449,7 +439,7 @@ void __asan_handle_no_return(void) __attribute__((weak));
 static void destroy_post(void *made)
 {
     gossip_post_destroy(made);
-    if (__asan_handle_no_return != NULL)
+    if (__asan_handle_no_return != nullptr)
         __asan_handle_no_return();
 }
 
@@ -461,40 +451,39 @@ static void *wait_until_cancelled(void *made)
     pthread_cleanup_push(destroy_post, made);
     (void)gossip_post_wait(made, -1, &result);
     pthread_cleanup_pop(1);
-    return NULL;
+    return nullptr;
 }
 
 /* Is cancelled before it posts: the calls that do not wait are carried out all the same. */
 static void *post_when_cancelled(void *context)
 {
-    struct gossip_post *made = NULL;
+    struct gossip_post *made = nullptr;
     struct gossip_result result;
 
     pthread_cancel(pthread_self());
     if (gossip_mailbox_post(context, "late", 4, &made) != GOSSIP_OK ||
         gossip_post_wait(made, 0, &result) != 0)
-        return NULL;
+        return nullptr;
     return wait_until_cancelled(made);
 }
 
 /* A thread that is cancelled in a call leaves the mailbox to the others, and its post is written.
  */
-static void test_cancelled_threads_leave_no_lock(void **state)
+static void test_cancelled_threads_leave_no_lock(void **)
 {
     struct place place;
     struct gossip_post *made;
     pthread_t thread;
     void *end_of_thread;
 
-    (void)state;
-    start(&place, NULL);
+    start(&place, nullptr);
     made = post(&place, "nobody waits");
-    assert_int_equal(pthread_create(&thread, NULL, wait_until_cancelled, made), 0);
+    assert_int_equal(pthread_create(&thread, nullptr, wait_until_cancelled, made), 0);
     assert_int_equal(pthread_cancel(thread), 0);
     assert_int_equal(pthread_join(thread, &end_of_thread), 0);
     assert_ptr_equal(end_of_thread, PTHREAD_CANCELED);
     assert_int_equal(turn(&place), 1);
-    assert_int_equal(pthread_create(&thread, NULL, post_when_cancelled, place.mailbox), 0);
+    assert_int_equal(pthread_create(&thread, nullptr, post_when_cancelled, place.mailbox), 0);
     assert_int_equal(pthread_join(thread, &end_of_thread), 0);
     assert_ptr_equal(end_of_thread, PTHREAD_CANCELED);
     assert_int_equal(turn(&place), 1);
@@ -536,7 +525,7 @@ static size_t count_values(const struct place *place, const char *key)
     return value.count;
 }
 
-static void test_whole_publication_is_copied(void **state)
+static void test_whole_publication_is_copied(void **)
 {
     struct {
         char data[2], once[2], key[2], context[64];
@@ -548,8 +537,7 @@ static void test_whole_publication_is_copied(void **state)
     struct place place;
     char *seen;
 
-    (void)state;
-    start(&place, NULL);
+    start(&place, nullptr);
     values = values_of(&place, "k");
     snprintf(lent.context, sizeof(lent.context), "%s", gossip_values_context(values));
     gossip_values_close(values);
@@ -563,7 +551,7 @@ static void test_whole_publication_is_copied(void **state)
     memset(&lent, 0, sizeof(lent));
     assert_int_equal(gossip_cursor(place.gossip, &seen), GOSSIP_OK);
     assert_int_equal(
-        gossip_mailbox_submit(place.mailbox, PUBLICATION(.key = "k", .seen = seen), NULL),
+        gossip_mailbox_submit(place.mailbox, PUBLICATION(.key = "k", .seen = seen), nullptr),
         GOSSIP_OK);
     seen[0] = '\0';
     assert_int_equal(turn(&place), 2);
@@ -579,14 +567,14 @@ static void test_whole_publication_is_copied(void **state)
     end(&place); /* With a result that nobody has popped. */
 }
 
-static void test_bad_publications(void **state)
+static void test_bad_publications(void **)
 {
     const struct gossip_mailbox_options options = {.size = sizeof(options), .bytes_max = 8};
     const struct {
         const struct gossip_publication *publication;
         int error;
     } cases[] = {
-        {&(struct gossip_publication){0}, GOSSIP_ERR_INVALID},
+        {&(struct gossip_publication){}, GOSSIP_ERR_INVALID},
         {PUBLICATION(.data_size = 1), GOSSIP_ERR_INVALID},
         {PUBLICATION(.once_size = 1), GOSSIP_ERR_INVALID},
         {PUBLICATION(.key = "abc", .seen = "de", .context = "f"), GOSSIP_ERR_LIMIT},
@@ -595,10 +583,9 @@ static void test_bad_publications(void **state)
     };
     struct place place;
 
-    (void)state;
     start(&place, &options);
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
-        assert_int_equal(gossip_mailbox_submit(place.mailbox, cases[i].publication, NULL),
+        assert_int_equal(gossip_mailbox_submit(place.mailbox, cases[i].publication, nullptr),
                          cases[i].error);
     assert_false(is_readable(&place));
     assert_int_equal(result_of(&place, PUBLICATION(.seen = "1234567")).error, GOSSIP_ERR_INVALID);
@@ -621,7 +608,7 @@ static struct gossip_result pop_tagged(struct gossip_mailbox *mailbox, const voi
     return result;
 }
 
-static void test_descriptor_tells_of_results(void **state)
+static void test_descriptor_tells_of_results(void **)
 {
     const struct gossip_mailbox_options options = {.size = sizeof(options), .posts_max = 2};
     const struct gossip_publication *good = PUBLICATION(.key = "k");
@@ -630,16 +617,15 @@ static void test_descriptor_tells_of_results(void **state)
     struct place place;
     char tags[3];
 
-    (void)state;
     start(&place, &options);
     mailbox = place.mailbox;
     assert_int_equal(result_of(&place, good).dot.seq, 1); /* Not for the descriptor. */
     assert_int_equal(gossip_mailbox_submit(mailbox, good, &tags[0]), GOSSIP_OK);
     assert_int_equal(gossip_mailbox_submit(mailbox, PUBLICATION(.key = ""), &tags[1]), GOSSIP_OK);
     assert_false(has_results(mailbox, 0));
-    assert_int_equal(gossip_mailbox_result_pop(mailbox, &result, NULL), 0);
+    assert_int_equal(gossip_mailbox_result_pop(mailbox, &result, nullptr), 0);
     turn(&place);
-    assert_int_equal(gossip_mailbox_submit(mailbox, good, NULL), GOSSIP_ERR_LIMIT);
+    assert_int_equal(gossip_mailbox_submit(mailbox, good, nullptr), GOSSIP_ERR_LIMIT);
     assert_int_equal(pop_tagged(mailbox, &tags[1]).error, GOSSIP_ERR_INVALID);
     assert_int_equal(pop_tagged(mailbox, &tags[0]).dot.seq, 2);
     assert_false(has_results(mailbox, 0));
@@ -647,11 +633,11 @@ static void test_descriptor_tells_of_results(void **state)
     assert_int_equal(gossip_mailbox_submit(mailbox, good, &tags[2]), GOSSIP_OK);
     gossip_mailbox_stop(mailbox, GOSSIP_ERR_STOPPED);
     assert_int_equal(pop_tagged(mailbox, &tags[2]).error, GOSSIP_ERR_STOPPED);
-    assert_int_equal(gossip_mailbox_submit(mailbox, good, NULL), GOSSIP_ERR_STOPPED);
+    assert_int_equal(gossip_mailbox_submit(mailbox, good, nullptr), GOSSIP_ERR_STOPPED);
     end(&place);
 }
 
-enum { SUBMITTED = 300 };
+constexpr int SUBMITTED = 300;
 
 /* Keeps the mailbox full, and waits only on its descriptor. Returns NULL after a wrong result. */
 static void *submit_in_loop(void *mailbox)
@@ -662,24 +648,24 @@ static void *submit_in_loop(void *mailbox)
 
     for (uint64_t seq = 1; seq <= SUBMITTED; seq++) {
         while (sent < SUBMITTED &&
-               gossip_mailbox_submit(mailbox, PUBLICATION(.key = "k"), NULL) == GOSSIP_OK)
+               gossip_mailbox_submit(mailbox, PUBLICATION(.key = "k"), nullptr) == GOSSIP_OK)
             sent++;
         is_right &= has_results(mailbox, -1) &&
-                    gossip_mailbox_result_pop(mailbox, &result, NULL) == 1 && result.dot.seq == seq;
+                    gossip_mailbox_result_pop(mailbox, &result, nullptr) == 1 &&
+                    result.dot.seq == seq;
     }
-    return is_right ? mailbox : NULL;
+    return is_right ? mailbox : nullptr;
 }
 
-static void test_loop_in_another_thread(void **state)
+static void test_loop_in_another_thread(void **)
 {
     const struct gossip_mailbox_options options = {.size = sizeof(options), .posts_max = 7};
     struct place place;
     pthread_t thread;
     void *outcome;
 
-    (void)state;
     start(&place, &options);
-    assert_int_equal(pthread_create(&thread, NULL, submit_in_loop, place.mailbox), 0);
+    assert_int_equal(pthread_create(&thread, nullptr, submit_in_loop, place.mailbox), 0);
     for (size_t count = 0; count < SUBMITTED; count += turn(&place)) {
         struct pollfd wait = {gossip_mailbox_poll_fd(place.mailbox), POLLIN, 0};
 
@@ -712,5 +698,5 @@ int main(void)
         cmocka_unit_test(test_loop_in_another_thread),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

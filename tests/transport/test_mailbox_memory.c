@@ -11,17 +11,16 @@
 
 #include "tests/support/allocation.h"
 
-static void test_no_memory(void **state)
+static void test_no_memory(void **)
 {
     struct gossip_options options = {.size = sizeof(options), .time = gossip_system_time()};
     struct gossip_cluster *cluster;
     struct gossip_identity *identity;
     struct gossip *gossip;
-    struct gossip_mailbox *mailbox = NULL;
-    struct gossip_post *post = NULL;
+    struct gossip_mailbox *mailbox = nullptr;
+    struct gossip_post *post = nullptr;
     struct gossip_result result;
 
-    (void)state;
     assert_int_equal(gossip_memory_open(&options.store), GOSSIP_OK);
     assert_int_equal(gossip_cluster_create(options.time, &cluster), GOSSIP_OK);
     assert_int_equal(gossip_identity_create(cluster, "a", 0, options.time, &identity), GOSSIP_OK);
@@ -29,9 +28,9 @@ static void test_no_memory(void **state)
     assert_int_equal(gossip_create(&options, &gossip), GOSSIP_OK);
 
     allocation_fail(1);
-    assert_int_equal(gossip_mailbox_open(NULL, &mailbox), GOSSIP_ERR_NOMEM);
+    assert_int_equal(gossip_mailbox_open(nullptr, &mailbox), GOSSIP_ERR_NOMEM);
     assert_null(mailbox);
-    assert_int_equal(gossip_mailbox_open(NULL, &mailbox), GOSSIP_OK);
+    assert_int_equal(gossip_mailbox_open(nullptr, &mailbox), GOSSIP_OK);
     allocation_fail(1);
     assert_int_equal(gossip_mailbox_post(mailbox, "a", 1, &post), GOSSIP_ERR_NOMEM);
     assert_null(post);
@@ -53,5 +52,5 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_no_memory)};
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

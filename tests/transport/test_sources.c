@@ -20,14 +20,13 @@ static struct gossip_address peer_number(unsigned number)
     return address;
 }
 
-static void test_last_heard_counts(void **state)
+static void test_last_heard_counts(void **)
 {
     struct sources *sources = sources_create();
     struct gossip_address peer = peer_number(1);
     struct gossip_address other = peer;
     struct source source;
 
-    (void)state;
     assert_false(sources_choose(sources, &peer, 0, &source));
     sources_heard(sources, &peer, &(struct source){.socket = 1, .ip = {1}}, 5);
     sources_heard(sources, &peer, &(struct source){.socket = 2, .ip = {2}}, 6);
@@ -43,7 +42,7 @@ static void test_last_heard_counts(void **state)
 }
 
 /* Nothing comes back from a peer for as long as it was sent to: both ways are tried, in turn. */
-static void test_doubt(void **state)
+static void test_doubt(void **)
 {
     struct sources *sources = sources_create();
     struct gossip_address peer = peer_number(1);
@@ -51,7 +50,6 @@ static void test_doubt(void **state)
     struct source source;
     int kept = 0;
 
-    (void)state;
     sources_heard(sources, &peer, &(struct source){.ip = {1}}, 0);
     /* Quiet for long is no reason to doubt, as long as nothing was sent. */
     assert_true(sources_choose(sources, &peer, 1000000, &source));
@@ -74,14 +72,13 @@ static void test_doubt(void **state)
 }
 
 /* However many strangers there are, whoever was heard just now is known. */
-static void test_bounded(void **state)
+static void test_bounded(void **)
 {
-    enum { STRANGERS = 100000 };
+    constexpr int STRANGERS = 100000;
     struct sources *sources = sources_create();
     struct source source;
     unsigned known = 0;
 
-    (void)state;
     for (unsigned i = 0; i < STRANGERS; i++) {
         struct gossip_address peer = peer_number(i);
 
@@ -108,5 +105,5 @@ int main(void)
         cmocka_unit_test(test_bounded),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

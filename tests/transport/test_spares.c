@@ -9,23 +9,23 @@
 #include "gossip/gossip.h"
 #include "transport/address.h"
 
-enum { START_MS = 1000, SECOND_MS = 1000, HOUR_S = 3600 };
+constexpr int START_MS = 1000;
+constexpr int SECOND_MS = 1000;
+constexpr int HOUR_S = 3600;
 
 static struct spares spares;
 static struct gossip_address peer;
 static uint64_t now_ms;
 
-static int begin(void **state)
+static int begin(void **)
 {
-    (void)state;
     spares_clear(&spares);
     now_ms = START_MS;
     return address_from_text("203.0.113.1:7001", &peer);
 }
 
-static int end(void **state)
+static int end(void **)
 {
-    (void)state;
     spares_clear(&spares);
     return 0;
 }
@@ -70,11 +70,10 @@ static void test_tries_are_rare_and_never_end(void **state)
     }
 }
 
-static void test_some_addresses_get_no_try(void **state)
+static void test_some_addresses_get_no_try(void **)
 {
     static const char *const near[] = {"127.0.0.1:7001", "[::1]:7001"};
 
-    (void)state;
     for (int i = 0; i < 100; i++) {
         assert_int_equal(send_after(1, false), WAY_USUAL);
         assert_int_equal(spares_choose(&spares, &peer, true, now_ms - 500, now_ms).order,
@@ -87,12 +86,11 @@ static void test_some_addresses_get_no_try(void **state)
 }
 
 /* As a shop greets another behind its NAT, while it hears the office. */
-static void test_rare_greetings_get_no_copy(void **state)
+static void test_rare_greetings_get_no_copy(void **)
 {
     struct gossip_address office = peer;
     unsigned tries = 0;
 
-    (void)state;
     office.port++;
     for (int i = 0; i <= 100; i++) {
         int way;
@@ -105,11 +103,10 @@ static void test_rare_greetings_get_no_copy(void **state)
     assert_int_equal(tries, 25);
 }
 
-static void test_at_most_eight_are_open(void **state)
+static void test_at_most_eight_are_open(void **)
 {
     unsigned tries = 0;
 
-    (void)state;
     for (int round = 0; round < 2; round++, now_ms += 11ULL * SECOND_MS)
         for (peer.port = 1; peer.port <= 500; peer.port++)
             tries += send_after(0, true) != WAY_USUAL;
@@ -118,9 +115,8 @@ static void test_at_most_eight_are_open(void **state)
     assert_int_equal(spares.busy_count, 0);
 }
 
-static void test_an_answer_at_the_usual_port_moves_nobody(void **state)
+static void test_an_answer_at_the_usual_port_moves_nobody(void **)
 {
-    (void)state;
     get_answer();
     now_ms++;
     for (int i = 0; i < 50; i++)
@@ -130,9 +126,8 @@ static void test_an_answer_at_the_usual_port_moves_nobody(void **state)
     assert_int_equal(spares.busy_count, 0);
 }
 
-static void test_the_usual_flow_rests_and_is_tried_again(void **state)
+static void test_the_usual_flow_rests_and_is_tried_again(void **)
 {
-    (void)state;
     move();
     for (int second = 1; second <= 300; second++)
         assert_int_equal(send_after(1, false),
@@ -141,9 +136,8 @@ static void test_the_usual_flow_rests_and_is_tried_again(void **state)
     assert_int_equal(send_after(0, false), WAY_USUAL);
 }
 
-static void test_a_dead_spare_port_is_replaced(void **state)
+static void test_a_dead_spare_port_is_replaced(void **)
 {
-    (void)state;
     move();
     for (int second = 0; second < 10; second++)
         assert_int_equal(send_after(1, true), WAY_SPARE);
@@ -164,5 +158,5 @@ int main(void)
         TEST(a_dead_spare_port_is_replaced),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

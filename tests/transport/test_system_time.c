@@ -10,14 +10,13 @@
 
 #include "gossip/gossip.h"
 
-static void test_real_clocks(void **state)
+static void test_real_clocks(void **)
 {
     struct gossip_time *time = gossip_system_time();
     struct timespec boot;
     struct timespec wall;
     uint64_t last = time->ops->monotonic_ms(time);
 
-    (void)state;
     assert_ptr_equal(time, gossip_system_time());
     for (int i = 0; i < 10000; i++) {
         uint64_t now = time->ops->monotonic_ms(time);
@@ -32,20 +31,19 @@ static void test_real_clocks(void **state)
     assert_true(time->ops->wall_ms(time) / 3600000 - (uint64_t)wall.tv_sec / 3600 <= 1);
 }
 
-static void test_real_randomness(void **state)
+static void test_real_randomness(void **)
 {
     struct gossip_time *time = gossip_system_time();
-    uint8_t buffers[2][1024] = {{0}, {0}};
+    uint8_t buffers[2][1024] = {{}, {}};
     size_t zeros = 0;
 
-    (void)state;
     for (int i = 0; i < 2; i++)
         assert_int_equal(time->ops->random(time, buffers[i], sizeof(buffers[i])), GOSSIP_OK);
     assert_memory_not_equal(buffers[0], buffers[1], sizeof(buffers[0]));
     for (size_t i = 0; i < sizeof(buffers[0]); i++)
         zeros += buffers[0][i] == 0;
     assert_true(zeros < 64); /* 4 are to be expected; 64 happen once in 10^50 runs. */
-    assert_int_equal(time->ops->random(time, NULL, 0), GOSSIP_OK);
+    assert_int_equal(time->ops->random(time, nullptr, 0), GOSSIP_OK);
 }
 
 static struct timespec shown[16]; /* By clock id. */
@@ -61,11 +59,10 @@ static int fake_clock(clockid_t clock, struct timespec *ret_time)
     return 0;
 }
 
-static void test_which_clock(void **state)
+static void test_which_clock(void **)
 {
     struct system_time time = {.base = {&system_time_ops}, .read_clock = fake_clock};
 
-    (void)state;
     shown[CLOCK_BOOTTIME] = (struct timespec){7, 1999999};
     shown[CLOCK_MONOTONIC] = (struct timespec){5, 999999999};
     shown[CLOCK_REALTIME] = (struct timespec){1700000000, 123456789};
@@ -100,7 +97,7 @@ static ssize_t fake_draw(void *buffer, size_t size, unsigned int flags)
     return answer;
 }
 
-static void test_randomness_comes_in_pieces(void **state)
+static void test_randomness_comes_in_pieces(void **)
 {
     static const struct {
         int answers[6];
@@ -115,9 +112,8 @@ static void test_randomness_comes_in_pieces(void **state)
     };
     struct system_time time = {.base = {&system_time_ops}, .draw_bytes = fake_draw};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        uint8_t buffer[9] = {0};
+        uint8_t buffer[9] = {};
 
         answers = cases[i].answers;
         next_byte = 0;
@@ -137,5 +133,5 @@ int main(void)
         cmocka_unit_test(test_randomness_comes_in_pieces),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -19,7 +19,7 @@ static bool has_ipv6(void)
 {
     struct gossip_transport *transport;
 
-    if (gossip_udp_open("[::1]:0", NULL, 0, &transport) < 0)
+    if (gossip_udp_open("[::1]:0", nullptr, 0, &transport) < 0)
         return false;
     transport->ops->close(transport);
     return true;
@@ -31,7 +31,7 @@ static void skip_because(const char *reason)
     skip();
 }
 
-static void test_malformed_is_invalid(void **state)
+static void test_malformed_is_invalid(void **)
 {
     static const char *const cases[] = {
         "",
@@ -48,9 +48,8 @@ static void test_malformed_is_invalid(void **state)
         "two\nlines:7001",
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        struct gossip_transport *transport = NULL;
+        struct gossip_transport *transport = nullptr;
         char explanation[400] = "";
 
         assert_int_equal(gossip_udp_open(cases[i], explanation, sizeof(explanation), &transport),
@@ -60,30 +59,28 @@ static void test_malformed_is_invalid(void **state)
         assert_non_null(strstr(explanation, "is no address to use: "));
         for (const char *byte = explanation; *byte != '\0'; byte++)
             assert_true(*byte >= ' ' && *byte <= '~');
-        assert_int_equal(gossip_udp_open(cases[i], NULL, 0, &transport), GOSSIP_ERR_INVALID);
+        assert_int_equal(gossip_udp_open(cases[i], nullptr, 0, &transport), GOSSIP_ERR_INVALID);
     }
 }
 
-static void test_explanation_is_cut(void **state)
+static void test_explanation_is_cut(void **)
 {
     struct gossip_transport *transport;
     char explanation[9] = "abcdefgh";
 
-    (void)state;
     assert_int_equal(gossip_udp_open("x", explanation, 8, &transport), GOSSIP_ERR_INVALID);
     assert_string_equal(explanation, "\"x\" is ");
     assert_int_equal(gossip_udp_open("x", explanation, 0, &transport), GOSSIP_ERR_INVALID);
 }
 
-static void test_taken_port(void **state)
+static void test_taken_port(void **)
 {
     struct gossip_transport *first = open_real("127.0.0.1:0");
-    struct gossip_transport *second = NULL;
+    struct gossip_transport *second = nullptr;
     struct gossip_address address = address_of(first);
     char text[GOSSIP_ADDRESS_TEXT_MAX];
     char explanation[400] = "";
 
-    (void)state;
     gossip_address_to_text(&address, text);
     assert_int_equal(gossip_udp_open(text, explanation, sizeof(explanation), &second),
                      GOSSIP_ERR_IN_USE);
@@ -102,19 +99,18 @@ static void test_taken_port(void **state)
     second->ops->close(second);
 }
 
-static void test_address_of_another_machine(void **state)
+static void test_address_of_another_machine(void **)
 {
     struct gossip_transport *transport;
     char explanation[400] = "";
 
-    (void)state;
     assert_int_equal(
         gossip_udp_open("203.0.113.1:7001", explanation, sizeof(explanation), &transport),
         GOSSIP_ERR_NOT_FOUND);
     assert_non_null(strstr(explanation, "no such address"));
 }
 
-enum { DESCRIPTORS_MAX = 256 };
+constexpr int DESCRIPTORS_MAX = 256;
 
 static int count_descriptors(void)
 {
@@ -125,7 +121,7 @@ static int count_descriptors(void)
     return count;
 }
 
-static void test_descriptors_are_ours_alone(void **state)
+static void test_descriptors_are_ours_alone(void **)
 {
     int before = count_descriptors();
     struct gossip_transport *transport;
@@ -133,7 +129,6 @@ static void test_descriptors_are_ours_alone(void **state)
     bool was_open[DESCRIPTORS_MAX];
     char text[16];
 
-    (void)state;
     for (int i = 0; i < DESCRIPTORS_MAX; i++)
         was_open[i] = fcntl(i, F_GETFD) >= 0;
     transport = open_real(":0");
@@ -143,7 +138,7 @@ static void test_descriptors_are_ours_alone(void **state)
             assert_int_equal(fcntl(i, F_GETFD), FD_CLOEXEC);
     before = count_descriptors();
     snprintf(text, sizeof(text), ":%u", (unsigned)address_of(transport).port);
-    assert_int_equal(gossip_udp_open(text, NULL, 0, &other), GOSSIP_ERR_IN_USE);
+    assert_int_equal(gossip_udp_open(text, nullptr, 0, &other), GOSSIP_ERR_IN_USE);
     assert_int_equal(count_descriptors(), before);
     transport->ops->close(transport);
     for (int i = 0; i < DESCRIPTORS_MAX; i++)
@@ -151,14 +146,13 @@ static void test_descriptors_are_ours_alone(void **state)
 }
 
 /* Whichever descriptor is one too many, opening fails and gives back the others. */
-static void test_too_many_open_files(void **state)
+static void test_too_many_open_files(void **)
 {
     struct gossip_transport *transport = open_real(":0");
     int held = count_descriptors();
     struct rlimit limit;
     int before;
 
-    (void)state;
     transport->ops->close(transport);
     before = count_descriptors();
     held -= before;
@@ -180,7 +174,7 @@ static void test_too_many_open_files(void **state)
     }
 }
 
-static void test_both_families(void **state)
+static void test_both_families(void **)
 {
     struct gossip_transport *everywhere;
     struct gossip_transport *sender;
@@ -188,7 +182,6 @@ static void test_both_families(void **state)
     struct gossip_address from;
     struct gossip_datagram datagram;
 
-    (void)state;
     if (!has_ipv6())
         skip_because("this machine has no IPv6 loopback");
     everywhere = open_real(":0");
@@ -233,7 +226,7 @@ static void test_both_families(void **state)
     everywhere->ops->close(everywhere);
 }
 
-static void test_resolver_failures(void **state)
+static void test_resolver_failures(void **)
 {
     static const struct {
         int result;
@@ -245,9 +238,8 @@ static void test_resolver_failures(void **state)
         {EAI_FAMILY, GOSSIP_ERR_IO},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        struct transport_system system = with_fake_resolver(cases[i].result, NULL);
+        struct transport_system system = with_fake_resolver(cases[i].result, nullptr);
         struct gossip_transport *transport;
         struct gossip_address address;
         char explanation[400] = "";
@@ -257,25 +249,24 @@ static void test_resolver_failures(void **state)
             cases[i].error);
         print_message("%s\n", explanation);
         assert_non_null(strstr(explanation, "\"some.name\""));
-        assert_int_equal(udp_resolve(&system, "some.name:7001", &address, 1, NULL, 0),
+        assert_int_equal(udp_resolve(&system, "some.name:7001", &address, 1, nullptr, 0),
                          cases[i].error);
     }
 }
 
-static void test_resolve(void **state)
+static void test_resolve(void **)
 {
     static const char *const answers[] = {"[2001:db8::1]:9", "192.0.2.1:9", "192.0.2.1:8",
-                                          "[fe80::1]:9",     "192.0.2.2:9", NULL};
-    static const char *const only_link_local[] = {"[fe80::1]:9", NULL};
+                                          "[fe80::1]:9",     "192.0.2.2:9", nullptr};
+    static const char *const only_link_local[] = {"[fe80::1]:9", nullptr};
     static const char *const refused[] = {":7001", "some.name:0", "127.0.0.1:0", "[fe80::1]:7001",
                                           "some.name"};
     struct transport_system system = with_fake_resolver(0, answers);
     struct gossip_address found[8];
     struct gossip_address expected;
 
-    (void)state;
     /* Every address counts, once, with the port that was asked for. */
-    assert_int_equal(udp_resolve(&system, "some.name:7001", found, 8, NULL, 0), 3);
+    assert_int_equal(udp_resolve(&system, "some.name:7001", found, 8, nullptr, 0), 3);
     expected = parse("[2001:db8::1]:7001");
     assert_memory_equal(&found[0], &expected, sizeof(expected));
     expected = parse("192.0.2.1:7001");
@@ -284,19 +275,19 @@ static void test_resolve(void **state)
     assert_memory_equal(&found[2], &expected, sizeof(expected));
 
     memset(&found[2], 0, sizeof(found[2]));
-    assert_int_equal(udp_resolve(&system, "some.name:7001", found, 2, NULL, 0), 2);
+    assert_int_equal(udp_resolve(&system, "some.name:7001", found, 2, nullptr, 0), 2);
     assert_int_equal(found[2].port, 0);
     assert_int_equal(resolver_held, 0);
 
     system = with_fake_resolver(0, only_link_local);
-    assert_int_equal(udp_resolve(&system, "some.name:7001", found, 8, NULL, 0),
+    assert_int_equal(udp_resolve(&system, "some.name:7001", found, 8, nullptr, 0),
                      GOSSIP_ERR_NOT_FOUND);
     assert_int_equal(resolver_held, 0);
 
     /* No resolver is asked for these. */
     for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++)
-        assert_int_equal(gossip_udp_resolve(refused[i], found, 8, NULL, 0), GOSSIP_ERR_INVALID);
-    assert_int_equal(gossip_udp_resolve("[::1]:7001", found, 8, NULL, 0), 1);
+        assert_int_equal(gossip_udp_resolve(refused[i], found, 8, nullptr, 0), GOSSIP_ERR_INVALID);
+    assert_int_equal(gossip_udp_resolve("[::1]:7001", found, 8, nullptr, 0), 1);
     expected = parse("[::1]:7001");
     assert_memory_equal(&found[0], &expected, sizeof(expected));
 }
@@ -312,26 +303,25 @@ static int look_up_only_ipv4(const char *name, const char *service, const struct
                                        : EAI_AGAIN;
 }
 
-static void test_only_ipv4_is_answered(void **state)
+static void test_only_ipv4_is_answered(void **)
 {
-    static const char *const answers[] = {"192.0.2.1:1", NULL};
+    static const char *const answers[] = {"192.0.2.1:1", nullptr};
     struct transport_system system = with_fake_resolver(0, answers);
     struct gossip_address found[2];
 
-    (void)state;
     system.look_up = look_up_only_ipv4;
     system.fails_for_one_family = true;
-    assert_int_equal(udp_resolve(&system, "office:7001", found, 2, NULL, 0), 1);
+    assert_int_equal(udp_resolve(&system, "office:7001", found, 2, nullptr, 0), 1);
     assert_memory_equal(found[0].ip, parse(answers[0]).ip, 16);
     assert_int_equal(resolver_held, 0);
 }
 
 /* A name that stands for this machine and others: it listens where it can. */
-static void test_listen_on_a_name(void **state)
+static void test_listen_on_a_name(void **)
 {
     static const char *const answers[] = {"203.0.113.1:1", "127.0.0.1:1", "127.0.0.2:1",
-                                          "203.0.113.2:1", NULL};
-    static const char *const foreign[] = {"203.0.113.1:1", "203.0.113.2:1", NULL};
+                                          "203.0.113.2:1", nullptr};
+    static const char *const foreign[] = {"203.0.113.1:1", "203.0.113.2:1", nullptr};
     struct transport_system system = with_fake_resolver(0, answers);
     struct gossip_transport *listener = open_on(&system, "some.name:0");
     struct gossip_transport *sender = open_real("127.0.0.1:0");
@@ -341,7 +331,6 @@ static void test_listen_on_a_name(void **state)
     struct gossip_datagram datagram;
     char text[32];
 
-    (void)state;
     assert_int_equal(resolver_held, 0);
     assert_memory_equal(to.ip, parse("127.0.0.1:1").ip, 16);
     second.port = to.port;
@@ -365,19 +354,18 @@ static void test_listen_on_a_name(void **state)
 
     /* But a part of the name that is taken is no reason to go without it. */
     snprintf(text, sizeof(text), "some.name:%u", (unsigned)to.port);
-    assert_int_equal(udp_open(&system, text, NULL, 0, &other), GOSSIP_ERR_IN_USE);
+    assert_int_equal(udp_open(&system, text, nullptr, 0, &other), GOSSIP_ERR_IN_USE);
     system = with_fake_resolver(0, foreign);
-    assert_int_equal(udp_open(&system, "some.name:0", NULL, 0, &other), GOSSIP_ERR_NOT_FOUND);
+    assert_int_equal(udp_open(&system, "some.name:0", nullptr, 0, &other), GOSSIP_ERR_NOT_FOUND);
     sender->ops->close(sender);
     listener->ops->close(listener);
 }
 
-static void test_localhost(void **state)
+static void test_localhost(void **)
 {
     struct gossip_address found[8];
-    int count = gossip_udp_resolve("localhost:7001", found, 8, NULL, 0);
+    int count = gossip_udp_resolve("localhost:7001", found, 8, nullptr, 0);
 
-    (void)state;
     if (count < 0)
         skip_because("this machine does not know localhost");
     for (int i = 0; i < count; i++) {
@@ -386,7 +374,7 @@ static void test_localhost(void **state)
     }
 }
 
-static void test_sizes(void **state)
+static void test_sizes(void **)
 {
     static const size_t sizes[] = {0, 1, GOSSIP_DATAGRAM_MAX, SHOWN_MAX, SHOWN_MAX + 1, 65507};
     struct gossip_transport *receiver = open_real("127.0.0.1:0");
@@ -394,7 +382,6 @@ static void test_sizes(void **state)
     static uint8_t data[70000];
     uint64_t bytes = 0;
 
-    (void)state;
     for (size_t i = 0; i < sizeof(data); i++)
         data[i] = (uint8_t)(i * 7);
     for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
@@ -422,16 +409,15 @@ static void test_sizes(void **state)
 }
 
 /* Two receivers in turn, and many more than a batch: nothing is lost, doubled or out of order. */
-static void test_batches(void **state)
+static void test_batches(void **)
 {
-    enum { COUNT = 1000 };
+    constexpr int COUNT = 1000;
     struct gossip_transport *receivers[2] = {open_real("127.0.0.1:0"), open_real("127.0.0.1:0")};
     struct gossip_transport *sender = open_real("127.0.0.1:0");
     static struct gossip_datagram datagrams[COUNT];
     static uint32_t numbers[COUNT];
     uint32_t next[2] = {0, 1};
 
-    (void)state;
     for (uint32_t i = 0; i < COUNT; i++) {
         numbers[i] = i;
         datagrams[i].address = address_of(receivers[i % 2]);
@@ -462,9 +448,9 @@ static void test_batches(void **state)
 }
 
 /* A flood at one address does not silence the other. */
-static void test_sockets_take_turns(void **state)
+static void test_sockets_take_turns(void **)
 {
-    static const char *const answers[] = {"127.0.0.1:1", "127.0.0.2:1", NULL};
+    static const char *const answers[] = {"127.0.0.1:1", "127.0.0.2:1", nullptr};
     struct transport_system system = with_fake_resolver(0, answers);
     struct gossip_transport *listener = open_on(&system, "some.name:0");
     struct gossip_transport *sender = open_real("127.0.0.1:0");
@@ -472,7 +458,6 @@ static void test_sockets_take_turns(void **state)
     struct gossip_datagram datagram;
     int seen = 0;
 
-    (void)state;
     for (int i = 0; i < 500; i++)
         send_one(sender, to, "flood", 5);
     to.ip[15] = 2;
@@ -486,12 +471,11 @@ static void test_sockets_take_turns(void **state)
     listener->ops->close(listener);
 }
 
-static void test_port_zero_is_no_address(void **state)
+static void test_port_zero_is_no_address(void **)
 {
     struct gossip_transport *sender = open_real("127.0.0.1:0");
     struct gossip_address nowhere = parse("127.0.0.1:1");
 
-    (void)state;
     nowhere.port = 0;
     send_one(sender, nowhere, "x", 1);
     assert_int_equal(stats_of(sender).send_failed, 1);
@@ -500,14 +484,13 @@ static void test_port_zero_is_no_address(void **state)
 }
 
 /* Nobody listens: the system answers with an ICMP message, and nothing comes of it. */
-static void test_nobody_there(void **state)
+static void test_nobody_there(void **)
 {
     struct gossip_transport *gone = open_real("127.0.0.1:0");
     struct gossip_transport *node = open_real("127.0.0.1:0");
     struct gossip_address nobody = address_of(gone);
     struct gossip_datagram datagram;
 
-    (void)state;
     gone->ops->close(gone);
     for (int i = 0; i < 10; i++) {
         send_one(node, nobody, "x", 1);
@@ -520,9 +503,10 @@ static void test_nobody_there(void **state)
 }
 
 /* Far more than the buffer holds, in one burst. What is lost is counted. */
-static void test_overrun_is_counted(void **state)
+static void test_overrun_is_counted(void **)
 {
-    enum { BURST = 100000, CALL = 500 };
+    constexpr int BURST = 100000;
+    constexpr int CALL = 500;
     struct gossip_transport *receiver = open_real("127.0.0.1:0");
     struct gossip_transport *sender = open_real("127.0.0.1:0");
     static struct gossip_datagram datagrams[CALL];
@@ -530,7 +514,6 @@ static void test_overrun_is_counted(void **state)
     struct gossip_transport_stats received;
     int count;
 
-    (void)state;
     for (int i = 0; i < CALL; i++)
         datagrams[i] = (struct gossip_datagram){address_of(receiver), (const uint8_t *)"burst", 5};
     for (int i = 0; i < BURST / CALL; i++)
@@ -579,5 +562,5 @@ int main(void)
         cmocka_unit_test(test_overrun_is_counted),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

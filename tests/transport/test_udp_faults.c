@@ -11,7 +11,7 @@
 
 #include "tests/transport/udp_fixture.h"
 
-enum { SCRIPT_MAX = 80 };
+constexpr int SCRIPT_MAX = 80;
 
 /* What each next call does: minus an errno, a count, or 0 for what the system does. */
 static struct script {
@@ -28,10 +28,8 @@ static int next_step(struct script *script)
     return step != 0 ? step : script->for_ever;
 }
 
-enum {
-    ANSWER_ZERO = 1000, /* The call brings 0. */
-    ANSWER_PART = 1001, /* All but the last byte of the first. */
-};
+constexpr int ANSWER_ZERO = 1000; /* The call brings 0. */
+constexpr int ANSWER_PART = 1001; /* All but the last byte of the first. */
 
 static int scripted_send(int socket, struct mmsghdr *messages, unsigned int count, int flags)
 {
@@ -58,7 +56,8 @@ static int scripted_send(int socket, struct mmsghdr *messages, unsigned int coun
 static uint32_t made_up_dropped;
 static uint16_t made_up_port;
 
-enum { ANSWER_MADE_UP = 1002, ANSWER_UNKNOWN_FAMILY = 1003 };
+constexpr int ANSWER_MADE_UP = 1002;
+constexpr int ANSWER_UNKNOWN_FAMILY = 1003;
 
 static int make_up(struct mmsghdr *message, int step)
 {
@@ -93,7 +92,7 @@ static int scripted_receive(int socket, struct mmsghdr *messages, unsigned int c
         return 0;
     if (step == ANSWER_MADE_UP || step == ANSWER_UNKNOWN_FAMILY)
         return make_up(messages, step);
-    return recvmmsg(socket, messages, count, flags, NULL);
+    return recvmmsg(socket, messages, count, flags, nullptr);
 }
 
 static int scripted_bind(int socket, const struct sockaddr *address, socklen_t size)
@@ -123,9 +122,9 @@ static const int transient[] = {EPERM,        ENETUNREACH, EHOSTUNREACH, ENOBUFS
                                 ECONNREFUSED, EMSGSIZE,    EACCES,       EINVAL,  ENETDOWN};
 
 /* One datagram of a batch is refused, whichever it is and why ever; the others arrive. */
-static void test_refused_datagrams(void **state)
+static void test_refused_datagrams(void **)
 {
-    enum { COUNT = 70 }; /* More than one batch. */
+    constexpr int COUNT = 70; /* More than one batch. */
     struct transport_system system = scripted_system();
     struct gossip_transport *sender = open_on(&system, "127.0.0.1:0");
     struct gossip_transport *receiver = open_real("127.0.0.1:0");
@@ -134,7 +133,6 @@ static void test_refused_datagrams(void **state)
     uint64_t failed = 0;
     uint64_t sent = 0;
 
-    (void)state;
     for (uint8_t i = 0; i < COUNT; i++) {
         numbers[i] = i;
         datagrams[i] = (struct gossip_datagram){address_of(receiver), &numbers[i], 1};
@@ -166,16 +164,15 @@ static void test_refused_datagrams(void **state)
 }
 
 /* Every call fails: as many calls as datagrams and a few, then it is the caller's turn again. */
-static void test_everything_refused(void **state)
+static void test_everything_refused(void **)
 {
-    enum { COUNT = 200 };
+    constexpr int COUNT = 200;
     static const int failures[] = {-EPERM, -ENETUNREACH, -ENOBUFS,    -EAGAIN,
                                    -EINTR, -EBADF,       ANSWER_ZERO, ANSWER_PART};
     struct transport_system system = scripted_system();
     struct gossip_transport *sender = open_on(&system, "127.0.0.1:0");
     static struct gossip_datagram datagrams[COUNT];
 
-    (void)state;
     for (int i = 0; i < COUNT; i++)
         datagrams[i] = (struct gossip_datagram){address_of(sender), (const uint8_t *)"xy", 2};
     for (size_t i = 0; i < sizeof(failures) / sizeof(failures[0]); i++) {
@@ -191,12 +188,11 @@ static void test_everything_refused(void **state)
     sender->ops->close(sender);
 }
 
-static void test_interrupted_send_goes_on(void **state)
+static void test_interrupted_send_goes_on(void **)
 {
     struct transport_system system = scripted_system();
     struct gossip_transport *sender = open_on(&system, "127.0.0.1:0");
 
-    (void)state;
     sending = (struct script){.steps = {-EINTR, -EINTR, -EINTR}};
     send_one(sender, address_of(sender), "x", 1);
     assert_int_equal(sending.calls, 4);
@@ -206,7 +202,7 @@ static void test_interrupted_send_goes_on(void **state)
 }
 
 /* A few failures in a row cost nothing but their count: the datagram comes with the same call. */
-static void test_failed_reads_are_repeated(void **state)
+static void test_failed_reads_are_repeated(void **)
 {
     static const int failures[] = {-ECONNREFUSED, -EHOSTUNREACH, -ENETUNREACH, -EINTR,
                                    -ENOBUFS,      -ENOMEM,       -EPERM,       -ENETDOWN,
@@ -214,7 +210,6 @@ static void test_failed_reads_are_repeated(void **state)
     struct transport_system system = scripted_system();
     struct gossip_transport *node = open_on(&system, "127.0.0.1:0");
 
-    (void)state;
     for (size_t i = 0; i < sizeof(failures) / sizeof(failures[0]); i++) {
         struct gossip_datagram datagram;
 
@@ -234,16 +229,15 @@ static void test_failed_reads_are_repeated(void **state)
 
 /* Reads fail and fail while a datagram waits: whoever polls sleeps in between, and once the trouble
  * is over, the datagram is there. */
-static void test_failing_socket_rests(void **state)
+static void test_failing_socket_rests(void **)
 {
-    enum { ROUNDS = 20 }; /* We would have to be suspended at the wrong moment in each. */
+    constexpr int ROUNDS = 20; /* We would have to be suspended at the wrong moment in each. */
     struct transport_system system = scripted_system();
     struct gossip_transport *node = open_on(&system, "127.0.0.1:0");
     struct gossip_datagram datagram;
     bool slept = false;
     uint64_t failed = 0;
 
-    (void)state;
     send_one(node, address_of(node), "x", 1);
     for (int round = 0; round < ROUNDS && !slept; round++) {
         assert_true(is_readable(node, PATIENCE_MS));
@@ -264,14 +258,13 @@ static void test_failing_socket_rests(void **state)
     node->ops->close(node);
 }
 
-static void test_final_errors_end_it(void **state)
+static void test_final_errors_end_it(void **)
 {
     static const int final[] = {EBADF, ENOTSOCK, EFAULT, EINVAL, EOPNOTSUPP, ENOSYS};
     struct transport_system system = scripted_system();
     struct gossip_transport *node = open_on(&system, "127.0.0.1:0");
     struct gossip_datagram datagram;
 
-    (void)state;
     for (size_t i = 0; i < sizeof(final) / sizeof(final[0]); i++) {
         receiving = (struct script){.for_ever = -final[i]};
         assert_int_equal(node->ops->receive(node, &datagram, 1), GOSSIP_ERR_IO);
@@ -282,15 +275,15 @@ static void test_final_errors_end_it(void **state)
 
 /* The kernel's count goes up only, but comes late and wraps. The true count of our socket is 0, and
  * asking for it at the end changes nothing as long as 0 is behind us. */
-static void test_dropped_counts(void **state)
+static void test_dropped_counts(void **)
 {
-    enum { COUNTS_MAX = 9 };
+    constexpr int COUNTS_MAX = 9;
     static const struct {
         uint32_t shown[COUNTS_MAX];
         size_t count;
         uint64_t overrun;
     } cases[] = {
-        {{0}, 1, 0},
+        {{}, 1, 0},
         {{5, 5}, 2, 5},
         {{5, 3}, 2, 5}, /* The second came before the first. */
         {{5, 3, 7}, 3, 7},
@@ -300,7 +293,6 @@ static void test_dropped_counts(void **state)
          UINT64_C(0x100000009)},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct transport_system system = scripted_system();
         struct gossip_transport *node = open_on(&system, "127.0.0.1:0");
@@ -320,13 +312,12 @@ static void test_dropped_counts(void **state)
 }
 
 /* Whom nobody could answer is not shown, and does not make the socket rest. */
-static void test_impossible_senders(void **state)
+static void test_impossible_senders(void **)
 {
     struct transport_system system = scripted_system();
     struct gossip_transport *node = open_on(&system, "127.0.0.1:0");
     struct gossip_datagram datagram;
 
-    (void)state;
     made_up_dropped = 0;
     made_up_port = 0;
     send_one(node, address_of(node), "x", 1);
@@ -343,13 +334,12 @@ static void test_impossible_senders(void **state)
 }
 
 /* An address was still tentative when we bound it, and is ready when we ask what is wrong. */
-static void test_address_becomes_ready(void **state)
+static void test_address_becomes_ready(void **)
 {
     struct transport_system system = scripted_system();
     struct gossip_transport *node;
 
-    (void)state;
-    if (gossip_udp_open("[::1]:0", NULL, 0, &node) == GOSSIP_ERR_NOT_FOUND)
+    if (gossip_udp_open("[::1]:0", nullptr, 0, &node) == GOSSIP_ERR_NOT_FOUND)
         skip(); /* This machine does not speak IPv6. */
     node->ops->close(node);
     binding = (struct script){.steps = {-EADDRNOTAVAIL}};
@@ -358,7 +348,7 @@ static void test_address_becomes_ready(void **state)
     node->ops->close(node);
     /* If the system still refuses the address, we give up at once. */
     binding = (struct script){.for_ever = -EADDRNOTAVAIL};
-    assert_int_equal(udp_open(&system, "[::1]:0", NULL, 0, &node), GOSSIP_ERR_NOT_FOUND);
+    assert_int_equal(udp_open(&system, "[::1]:0", nullptr, 0, &node), GOSSIP_ERR_NOT_FOUND);
     assert_int_equal(binding.calls, 2);
 }
 
@@ -377,17 +367,16 @@ int __wrap_setsockopt(int socket, int level, int option, const void *value, sock
 }
 
 /* As under qemu-user. */
-static void test_system_does_not_count_drops(void **state)
+static void test_system_does_not_count_drops(void **)
 {
     struct gossip_transport *node;
 
-    (void)state;
     if (sizeof(long) == 4)
         skip(); /* There glibc gives setsockopt() another name. */
     counter_failure = ENOMEM;
-    assert_int_equal(gossip_udp_open("127.0.0.1:0", NULL, 0, &node), GOSSIP_ERR_NOMEM);
+    assert_int_equal(gossip_udp_open("127.0.0.1:0", nullptr, 0, &node), GOSSIP_ERR_NOMEM);
     counter_failure = ENOPROTOOPT;
-    assert_int_equal(gossip_udp_open("127.0.0.1:0", NULL, 0, &node), GOSSIP_OK);
+    assert_int_equal(gossip_udp_open("127.0.0.1:0", nullptr, 0, &node), GOSSIP_OK);
     node->ops->close(node);
 }
 
@@ -406,5 +395,5 @@ int main(void)
         cmocka_unit_test(test_system_does_not_count_drops),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -16,7 +16,7 @@
 
 #include "tests/transport/udp_fixture.h"
 
-enum { CHILD_SKIPS = 77 };
+constexpr int CHILD_SKIPS = 77;
 
 /* In a child: cmocka's own assertions belong to the parent. */
 #define CHECK(condition)                                                                           \
@@ -61,13 +61,12 @@ static void child_binds_reserved_port(void)
         child_skips("this system reserves no port");
     CHECK(gossip_udp_open("127.0.0.1:1", explanation, sizeof(explanation), &transport) ==
           GOSSIP_ERR_PERMISSION);
-    CHECK(strstr(explanation, "127.0.0.1:1") != NULL);
-    CHECK(strstr(explanation, "1024") != NULL);
+    CHECK(strstr(explanation, "127.0.0.1:1") != nullptr);
+    CHECK(strstr(explanation, "1024") != nullptr);
 }
 
-static void test_reserved_port(void **state)
+static void test_reserved_port(void **)
 {
-    (void)state;
     run_child(child_binds_reserved_port);
 }
 
@@ -76,7 +75,7 @@ static void become_root_inside(uid_t user)
 {
     FILE *map = fopen("/proc/self/uid_map", "we");
 
-    if (map == NULL || fprintf(map, "0 %u 1\n", (unsigned)user) < 0 || fclose(map) != 0)
+    if (map == nullptr || fprintf(map, "0 %u 1\n", (unsigned)user) < 0 || fclose(map) != 0)
         child_skips("this system does not let us map our user");
 }
 
@@ -133,7 +132,7 @@ static struct gossip_transport *open_in_child(const char *listen)
 {
     struct gossip_transport *transport;
 
-    CHECK(gossip_udp_open(listen, NULL, 0, &transport) == GOSSIP_OK);
+    CHECK(gossip_udp_open(listen, nullptr, 0, &transport) == GOSSIP_OK);
     return transport;
 }
 
@@ -166,9 +165,8 @@ static void child_loses_network(void)
     transport->ops->close(transport);
 }
 
-static void test_network_goes_and_comes(void **state)
+static void test_network_goes_and_comes(void **)
 {
-    (void)state;
     run_child(child_loses_network);
 }
 
@@ -177,7 +175,7 @@ static void add_address(const char *alias, const char *text)
 {
     struct gossip_address address = parse(text);
     union socket_address socket_address;
-    struct ifreq request = {0};
+    struct ifreq request = {};
     int descriptor = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 
     CHECK(descriptor >= 0);
@@ -192,7 +190,7 @@ static void add_address(const char *alias, const char *text)
  * out there could answer 127.0.0.1. */
 static void child_has_two_addresses(void)
 {
-    static const char *const answers[] = {"127.0.0.1:1", "192.168.0.1:1", NULL};
+    static const char *const answers[] = {"127.0.0.1:1", "192.168.0.1:1", nullptr};
     struct transport_system system = with_fake_resolver(0, answers);
     struct gossip_address inside = parse("127.0.0.1:1");
     struct gossip_address outside = parse("192.168.0.1:1");
@@ -215,9 +213,8 @@ static void child_has_two_addresses(void)
     node->ops->close(node);
 }
 
-static void test_sends_from_the_nearest_address(void **state)
+static void test_sends_from_the_nearest_address(void **)
 {
-    (void)state;
     run_child(child_has_two_addresses);
 }
 
@@ -314,16 +311,15 @@ static void child_is_asked_at_several(void)
     node->ops->close(node);
 }
 
-static void test_answers_leave_from_where_was_asked(void **state)
+static void test_answers_leave_from_where_was_asked(void **)
 {
-    (void)state;
     run_child(child_is_asked_at_several);
 }
 
 /* Of a name's addresses each has a socket: that one answers. */
 static void child_is_asked_by_name(void)
 {
-    static const char *const answers[] = {"10.9.0.2:1", "10.9.0.3:1", NULL};
+    static const char *const answers[] = {"10.9.0.2:1", "10.9.0.3:1", nullptr};
     struct transport_system system = with_fake_resolver(0, answers);
     struct gossip_transport *node;
     struct gossip_transport *peer;
@@ -341,9 +337,8 @@ static void child_is_asked_by_name(void)
     node->ops->close(node);
 }
 
-static void test_answers_leave_by_the_socket_that_was_asked(void **state)
+static void test_answers_leave_by_the_socket_that_was_asked(void **)
 {
-    (void)state;
     run_child(child_is_asked_by_name);
 }
 
@@ -365,12 +360,11 @@ static void child_has_a_new_address(void)
     transport->ops->close(transport);
     CHECK(gossip_udp_open("[fd01::2]:0", explanation, sizeof(explanation), &transport) ==
           GOSSIP_ERR_NOT_FOUND);
-    CHECK(strstr(explanation, "this machine has no such address") != NULL);
+    CHECK(strstr(explanation, "this machine has no such address") != nullptr);
 }
 
-static void test_tentative_address(void **state)
+static void test_tentative_address(void **)
 {
-    (void)state;
     run_child(child_has_a_new_address);
 }
 
@@ -394,9 +388,8 @@ static void child_has_two_ports(void)
     taken->ops->close(taken);
 }
 
-static void test_one_port_for_both_families(void **state)
+static void test_one_port_for_both_families(void **)
 {
-    (void)state;
     run_child(child_has_two_ports);
 }
 
@@ -428,9 +421,8 @@ static void child_meets_firewall(void)
     transport->ops->close(transport);
 }
 
-static void test_firewall(void **state)
+static void test_firewall(void **)
 {
-    (void)state;
     run_child(child_meets_firewall);
 }
 
@@ -454,9 +446,8 @@ static void child_has_no_ipv6(void)
     transport->ops->close(transport);
 }
 
-static void test_machine_without_ipv6(void **state)
+static void test_machine_without_ipv6(void **)
 {
-    (void)state;
     run_child(child_has_no_ipv6);
 }
 
@@ -474,5 +465,5 @@ int main(void)
         cmocka_unit_test(test_machine_without_ipv6),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

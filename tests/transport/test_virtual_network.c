@@ -11,7 +11,9 @@
 #include "gossip/gossip.h"
 #include "tests/support/allocation.h"
 
-enum { HOSTS = 4, MANY = 4000, SHOWN_MAX = GOSSIP_DATAGRAM_MAX + 1 };
+constexpr int HOSTS = 4;
+constexpr int MANY = 4000;
+constexpr int SHOWN_MAX = GOSSIP_DATAGRAM_MAX + 1;
 
 /* A network with hosts 0 to 3, each open at its address. */
 struct world {
@@ -42,7 +44,7 @@ static void open_host(struct world *world, unsigned host, unsigned address)
 static void close_host(struct world *world, unsigned host)
 {
     world->transports[host]->ops->close(world->transports[host]);
-    world->transports[host] = NULL;
+    world->transports[host] = nullptr;
 }
 
 static struct world begin_with_seed(uint64_t seed, const struct virtual_link *link)
@@ -64,7 +66,7 @@ static struct world begin(const struct virtual_link *link)
 static void end(struct world *world)
 {
     for (unsigned i = 0; i < HOSTS; i++) {
-        if (world->transports[i] != NULL)
+        if (world->transports[i] != nullptr)
             close_host(world, i);
     }
     assert_int_equal(virtual_network_failures(world->network), 0);
@@ -143,16 +145,15 @@ static void send_many(struct world *world, uint64_t rest_ms)
     check_ends(world, 0);
 }
 
-static void test_perfect_link(void **state)
+static void test_perfect_link(void **)
 {
-    struct world world = begin(&(struct virtual_link){0});
+    struct world world = begin(&(struct virtual_link){});
     struct gossip_datagram datagrams[2 * HOSTS];
     struct gossip_transport_stats stats;
     struct gossip_address address;
     struct gossip_address expected = address_of(1);
     unsigned host;
 
-    (void)state;
     assert_int_equal(world.transports[1]->ops->poll_fd(world.transports[1]), -1);
     world.transports[1]->ops->address(world.transports[1], &address);
     assert_memory_equal(&address, &expected, sizeof(address));
@@ -160,7 +161,7 @@ static void test_perfect_link(void **state)
 
     for (uint32_t i = 0; i < 5; i++)
         send_number(&world, 0, 1, i);
-    send_bytes(&world, 1, 1, NULL, 0); /* To itself, and nothing in it. */
+    send_bytes(&world, 1, 1, nullptr, 0); /* To itself, and nothing in it. */
     assert_int_equal(waiting(&world, 1), 0);
     assert_int_equal(virtual_network_due(world.network), 0);
     advance(&world, 0);
@@ -197,13 +198,12 @@ static void test_perfect_link(void **state)
 }
 
 /* Port 0 is no address, also here. */
-static void test_port_0(void **state)
+static void test_port_0(void **)
 {
-    struct world world = begin(&(struct virtual_link){0});
-    struct gossip_datagram datagram = {{{0}, 0}, (const uint8_t *)"x", 1};
+    struct world world = begin(&(struct virtual_link){});
+    struct gossip_datagram datagram = {{{}, 0}, (const uint8_t *)"x", 1};
     struct gossip_transport_stats stats;
 
-    (void)state;
     world.transports[0]->ops->send(world.transports[0], &datagram, 1);
     world.transports[0]->ops->stats(world.transports[0], &stats);
     assert_int_equal(stats.send_failed, 1);
@@ -213,13 +213,12 @@ static void test_port_0(void **state)
 }
 
 /* Of what was too long, one byte more than may be is shown. */
-static void test_oversized(void **state)
+static void test_oversized(void **)
 {
-    struct world world = begin(&(struct virtual_link){0});
+    struct world world = begin(&(struct virtual_link){});
     struct gossip_datagram datagram;
     uint8_t data[3000];
 
-    (void)state;
     for (size_t i = 0; i < sizeof(data); i++)
         data[i] = (uint8_t)(i * 7);
     for (size_t size = GOSSIP_DATAGRAM_MAX - 1; size < GOSSIP_DATAGRAM_MAX + 4; size++) {
@@ -241,13 +240,12 @@ static void test_oversized(void **state)
 }
 
 /* By the time of arrival, and what arrives at once in the order sent. */
-static void test_order(void **state)
+static void test_order(void **)
 {
     struct world world = begin(&(struct virtual_link){.latency_ms = 100});
     static const unsigned expected[] = {10, 11, 20, 21, 0, 1, 2, 3};
     unsigned host;
 
-    (void)state;
     assert_true(
         virtual_network_set_link(world.network, 1, 3, &(struct virtual_link){.latency_ms = 10}));
     assert_true(
@@ -279,12 +277,11 @@ static void test_order(void **state)
     end(&world);
 }
 
-static void test_latency(void **state)
+static void test_latency(void **)
 {
     struct world world = begin(&(struct virtual_link){.latency_ms = 30, .jitter_ms = 20});
-    unsigned counts[51] = {0};
+    unsigned counts[51] = {};
 
-    (void)state;
     for (unsigned i = 0; i < MANY; i++) {
         uint64_t due;
 
@@ -301,13 +298,12 @@ static void test_latency(void **state)
 }
 
 /* Half of them take it once, a quarter twice, and nobody more than ten times. */
-static void test_tail(void **state)
+static void test_tail(void **)
 {
     struct world world =
         begin(&(struct virtual_link){.latency_ms = 5, .tail_ppm = 500000, .tail_ms = 100});
-    unsigned counts[11] = {0};
+    unsigned counts[11] = {};
 
-    (void)state;
     for (unsigned i = 0; i < 4 * MANY; i++) {
         uint64_t due;
 
@@ -328,11 +324,10 @@ static void test_tail(void **state)
     end(&world);
 }
 
-static void test_loss(void **state)
+static void test_loss(void **)
 {
     static const uint32_t chances[] = {0, 10000, 300000, 1000000};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(chances) / sizeof(chances[0]); i++) {
         struct world world = begin(&(struct virtual_link){.loss_ppm = chances[i]});
         uint64_t expected = (uint64_t)MANY * chances[i] / 1000000;
@@ -346,14 +341,13 @@ static void test_loss(void **state)
 }
 
 /* Bursts of up to 50 datagrams, one a millisecond; losses stand together. */
-static void test_bursts(void **state)
+static void test_bursts(void **)
 {
     struct world world = begin(&(struct virtual_link){.burst_ppm = 10000, .burst_ms = 50});
     uint64_t lost;
     unsigned bursts = 0;
     uint32_t expected = 0;
 
-    (void)state;
     send_many(&world, 0);
     lost = stats_of(&world).lost_in_bursts;
     assert_in_range(lost, MANY / 20, MANY / 2);
@@ -370,14 +364,13 @@ static void test_bursts(void **state)
 }
 
 /* A burst is of one link, also where links do as the default. */
-static void test_burst_of_one_link(void **state)
+static void test_burst_of_one_link(void **)
 {
     struct world world = begin(&(struct virtual_link){.burst_ppm = 1000000, .burst_ms = 1000000});
 
-    (void)state;
     send_number(&world, 0, 1, 1);
     assert_int_equal(stats_of(&world).lost_in_bursts, 1);
-    assert_true(virtual_network_set_link(world.network, 0, 2, &(struct virtual_link){0}));
+    assert_true(virtual_network_set_link(world.network, 0, 2, &(struct virtual_link){}));
     send_number(&world, 0, 2, 1);
     /* The default begins anew, and ends what bursts there were. */
     virtual_network_set_default(world.network,
@@ -390,15 +383,14 @@ static void test_burst_of_one_link(void **state)
     end(&world);
 }
 
-static void test_duplicates(void **state)
+static void test_duplicates(void **)
 {
     struct world world = begin(
         &(struct virtual_link){.jitter_ms = 100, .duplicate_ppm = 250000, .duplicate_max = 3});
     static unsigned counts[MANY];
-    unsigned by_count[5] = {0};
+    unsigned by_count[5] = {};
     uint64_t duplicated;
 
-    (void)state;
     memset(counts, 0, sizeof(counts));
     send_many(&world, 100);
     duplicated = stats_of(&world).duplicated;
@@ -416,13 +408,12 @@ static void test_duplicates(void **state)
     end(&world);
 }
 
-static void test_hundredfold(void **state)
+static void test_hundredfold(void **)
 {
     struct world world =
         begin(&(struct virtual_link){.duplicate_ppm = 1000000, .duplicate_max = 100});
     uint64_t duplicated;
 
-    (void)state;
     for (unsigned i = 0; i < 1000; i++)
         send_number(&world, 0, 1, i);
     duplicated = stats_of(&world).duplicated;
@@ -440,7 +431,7 @@ static void test_hundredfold(void **state)
     end(&world);
 }
 
-static void test_reorder(void **state)
+static void test_reorder(void **)
 {
     struct world world =
         begin(&(struct virtual_link){.latency_ms = 10, .reorder_ppm = 100000, .reorder_ms = 40});
@@ -448,7 +439,6 @@ static void test_reorder(void **state)
     unsigned by_few = 0;
     uint32_t last = 0;
 
-    (void)state;
     send_many(&world, 100);
     assert_in_range(stats_of(&world).reordered, MANY / 20, MANY / 5);
     assert_int_equal(waiting(&world, 1), MANY);
@@ -477,16 +467,15 @@ static unsigned bits_between(const uint8_t *a, const uint8_t *b, size_t size)
 }
 
 /* Each byte is hit, headers too, and nothing grows or shrinks; also single bytes. */
-static void test_corruption(void **state)
+static void test_corruption(void **)
 {
     struct world world = begin(&(struct virtual_link){.corrupt_ppm = 500000});
     uint8_t data[100];
-    unsigned hits[sizeof(data)] = {0};
-    unsigned overwritten[sizeof(data)] = {0}; /* Four bits at once in a byte. */
+    unsigned hits[sizeof(data)] = {};
+    unsigned overwritten[sizeof(data)] = {}; /* Four bits at once in a byte. */
     unsigned single_bits = 0;
     uint64_t altered = 0;
 
-    (void)state;
     memset(data, 0x5a, sizeof(data));
     for (unsigned i = 0; i < MANY; i++) {
         size_t size = i % 2 == 0 ? 1 : sizeof(data);
@@ -517,21 +506,20 @@ static void test_corruption(void **state)
 
     /* Of nothing, nothing can be altered. */
     for (unsigned i = 0; i < 20; i++)
-        send_bytes(&world, 0, 1, NULL, 0);
+        send_bytes(&world, 0, 1, nullptr, 0);
     assert_int_equal(stats_of(&world).corrupted, altered);
     end(&world);
 }
 
-static void test_truncation(void **state)
+static void test_truncation(void **)
 {
     struct world world = begin(&(struct virtual_link){.truncate_ppm = 1000000});
     uint8_t data[64];
-    unsigned shorter[sizeof(data)] = {0};
+    unsigned shorter[sizeof(data)] = {};
     unsigned longer = 0;
     unsigned longest = 0;
     struct gossip_datagram datagram;
 
-    (void)state;
     memset(data, 0x5a, sizeof(data));
     for (unsigned i = 0; i < MANY; i++) {
         send_bytes(&world, 0, 1, data, sizeof(data));
@@ -557,9 +545,9 @@ static void test_truncation(void **state)
 
     /* Nothing can only grow, and the longest only shrink. */
     for (unsigned i = 0; i < 100; i++) {
-        uint8_t most[SHOWN_MAX] = {0};
+        uint8_t most[SHOWN_MAX] = {};
 
-        send_bytes(&world, 0, 1, NULL, 0);
+        send_bytes(&world, 0, 1, nullptr, 0);
         send_bytes(&world, 0, 1, most, sizeof(most));
         advance(&world, 1);
         assert_true(receive_one(&world, 1, &datagram));
@@ -571,13 +559,12 @@ static void test_truncation(void **state)
 }
 
 /* 1,000 bytes a second: 100 bytes take 100 ms, and wait for those before them. */
-static void test_bandwidth(void **state)
+static void test_bandwidth(void **)
 {
     struct world world =
         begin(&(struct virtual_link){.latency_ms = 7, .bandwidth = 1000, .queue_size = 300});
-    uint8_t data[1000] = {0};
+    uint8_t data[1000] = {};
 
-    (void)state;
     for (uint8_t i = 0; i < 5; i++) {
         data[0] = i;
         send_bytes(&world, 0, 1, data, 100);
@@ -638,11 +625,10 @@ static void send_kilobyte(struct world *world, unsigned from, unsigned address)
     send_bytes(world, from, address, data, sizeof(data));
 }
 
-static void test_access_is_shared(void **state)
+static void test_access_is_shared(void **)
 {
-    struct world world = begin(&(struct virtual_link){0});
+    struct world world = begin(&(struct virtual_link){});
 
-    (void)state;
     virtual_network_set_access(world.network, 0,
                                &(struct virtual_access){.down = 20000, .up = 10000});
     for (unsigned i = 1; i < HOSTS; i++) {
@@ -663,11 +649,10 @@ static void test_access_is_shared(void **state)
     end(&world);
 }
 
-static void test_access_delays_add_up(void **state)
+static void test_access_delays_add_up(void **)
 {
     struct world world = begin(&(struct virtual_link){.latency_ms = 7});
 
-    (void)state;
     virtual_network_set_access(world.network, 0, &(struct virtual_access){.latency_ms = 100});
     virtual_network_set_access(world.network, 1, &(struct virtual_access){.latency_ms = 20});
     send_number(&world, 0, 1, 1);
@@ -677,7 +662,7 @@ static void test_access_delays_add_up(void **state)
         assert_int_equal(waiting(&world, 3), ms >= 7);
         advance(&world, 1);
     }
-    virtual_network_set_access(world.network, 0, &(struct virtual_access){0});
+    virtual_network_set_access(world.network, 0, &(struct virtual_access){});
     send_number(&world, 0, 2, 3);
     advance(&world, 7);
     assert_int_equal(receive_number(&world, 2), 3);
@@ -686,7 +671,7 @@ static void test_access_delays_add_up(void **state)
 }
 
 /* A queue holds what the line sends in its time, but at least four full datagrams. */
-static void test_access_queue(void **state)
+static void test_access_queue(void **)
 {
     static const struct {
         uint32_t queue_ms;
@@ -694,9 +679,8 @@ static void test_access_queue(void **state)
         size_t passed;
     } cases[] = {{1000, true, 10}, {1000, false, 10}, {1, true, 4}, {1, false, 4}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        struct world world = begin(&(struct virtual_link){0});
+        struct world world = begin(&(struct virtual_link){});
         unsigned to = cases[i].is_up ? 1 : 0;
 
         virtual_network_set_access(world.network, 0,
@@ -715,11 +699,10 @@ static void test_access_queue(void **state)
     }
 }
 
-static void test_access_loses_both_ways(void **state)
+static void test_access_loses_both_ways(void **)
 {
-    struct world world = begin(&(struct virtual_link){0});
+    struct world world = begin(&(struct virtual_link){});
 
-    (void)state;
     virtual_network_set_access(world.network, 0, &(struct virtual_access){.loss_ppm = 500000});
     for (uint32_t i = 0; i < 200; i++) {
         send_number(&world, 0, 1, i);
@@ -734,13 +717,12 @@ static void test_access_loses_both_ways(void **state)
     end(&world);
 }
 
-static void test_flaps(void **state)
+static void test_flaps(void **)
 {
-    struct world world = begin(&(struct virtual_link){0});
+    struct world world = begin(&(struct virtual_link){});
     const struct virtual_link flapping = {.flap_up_ms = 100, .flap_down_ms = 50};
     uint64_t lost = 0;
 
-    (void)state;
     advance(&world, 1234);
     assert_true(virtual_network_set_link(world.network, 0, 1, &flapping));
     for (unsigned i = 0; i < 1000; i++) {
@@ -778,12 +760,11 @@ static void test_flaps(void **state)
 }
 
 /* A ring of one-way links, and what is on its way when a link is cut. */
-static void test_cuts(void **state)
+static void test_cuts(void **)
 {
     struct world world = begin(&(struct virtual_link){.latency_ms = 10});
     struct virtual_link cut = virtual_network_link(world.network, 0, 1);
 
-    (void)state;
     assert_int_equal(cut.latency_ms, 10);
     send_number(&world, 0, 1, 7);
     cut.is_cut = true;
@@ -796,7 +777,7 @@ static void test_cuts(void **state)
     assert_true(virtual_network_set_link(world.network, 0, 1, &cut));
     advance(&world, 10);
     assert_int_equal(receive_number(&world, 1), 7);
-    assert_true(virtual_network_set_link(world.network, 0, 1, NULL));
+    assert_true(virtual_network_set_link(world.network, 0, 1, nullptr));
     assert_false(virtual_network_link(world.network, 0, 1).is_cut);
     assert_true(virtual_network_link(world.network, 1, 0).is_cut);
     for (unsigned i = 0; i < HOSTS; i++) {
@@ -814,17 +795,16 @@ static void test_cuts(void **state)
 }
 
 /* A link set to something keeps it when the default changes; one that was reset follows. */
-static void test_default(void **state)
+static void test_default(void **)
 {
     struct world world = begin(&(struct virtual_link){.latency_ms = 1});
 
-    (void)state;
-    assert_true(virtual_network_set_link(world.network, 0, 1, NULL)); /* As it was. */
+    assert_true(virtual_network_set_link(world.network, 0, 1, nullptr)); /* As it was. */
     assert_true(
         virtual_network_set_link(world.network, 0, 1, &(struct virtual_link){.latency_ms = 2}));
     assert_true(
         virtual_network_set_link(world.network, 0, 2, &(struct virtual_link){.latency_ms = 2}));
-    assert_true(virtual_network_set_link(world.network, 0, 2, NULL));
+    assert_true(virtual_network_set_link(world.network, 0, 2, nullptr));
     virtual_network_set_default(world.network, &(struct virtual_link){.latency_ms = 3});
     assert_int_equal(virtual_network_link(world.network, 0, 1).latency_ms, 2);
     assert_int_equal(virtual_network_link(world.network, 0, 2).latency_ms, 3);
@@ -839,11 +819,10 @@ static void test_default(void **state)
     end(&world);
 }
 
-static void test_parts(void **state)
+static void test_parts(void **)
 {
     struct world world = begin(&(struct virtual_link){.latency_ms = 5});
 
-    (void)state;
     send_number(&world, 0, 1, 1);
     virtual_network_set_part(world.network, 0, 1);
     virtual_network_set_part(world.network, 3, 1);
@@ -865,14 +844,13 @@ static void test_parts(void **state)
 }
 
 /* Datagrams follow the address: to whoever has it when they arrive. */
-static void test_close_and_open(void **state)
+static void test_close_and_open(void **)
 {
     struct world world = begin(&(struct virtual_link){.latency_ms = 10});
     struct gossip_transport_stats stats;
     struct gossip_address address;
     unsigned host;
 
-    (void)state;
     /* Closing drops the inbox, and wakes nobody. */
     send_number(&world, 0, 1, 1);
     advance(&world, 10);
@@ -937,13 +915,12 @@ static void test_close_and_open(void **state)
 }
 
 /* Many moves over few addresses keep the table of addresses right. */
-static void test_moves(void **state)
+static void test_moves(void **)
 {
-    struct world world = begin(&(struct virtual_link){0});
+    struct world world = begin(&(struct virtual_link){});
     unsigned places[HOSTS] = {0, 1, 2, 3};
     uint64_t random = 7;
 
-    (void)state;
     for (unsigned i = 0; i < 5000; i++) {
         unsigned host = (unsigned)(random >> 33) % HOSTS;
         unsigned place = (unsigned)(random >> 40) % 6;
@@ -986,13 +963,12 @@ static bool note(void *context, unsigned from, unsigned to, const struct gossip_
     return tapped->loses;
 }
 
-static void test_tap(void **state)
+static void test_tap(void **)
 {
     struct world world = begin(&(struct virtual_link){.is_cut = true});
-    struct tapped tapped = {0};
+    struct tapped tapped = {};
     uint8_t data[2000];
 
-    (void)state;
     memset(data, 1, sizeof(data));
     virtual_network_set_tap(world.network, note, &tapped);
     send_bytes(&world, 2, 3, data, sizeof(data));
@@ -1005,20 +981,19 @@ static void test_tap(void **state)
     send_bytes(&world, 1, 50, data, 1);
     assert_int_equal(tapped.count, 2);
     assert_int_equal(tapped.to, UINT_MAX);
-    virtual_network_set_tap(world.network, NULL, NULL);
+    virtual_network_set_tap(world.network, nullptr, nullptr);
     send_bytes(&world, 1, 2, data, 1);
     assert_int_equal(tapped.count, 2);
     end(&world);
 }
 
 /* What the tap loses has left the sender, and reaches nobody. */
-static void test_tap_that_loses(void **state)
+static void test_tap_that_loses(void **)
 {
     struct world world = begin(&(struct virtual_link){.latency_ms = 1});
     struct tapped tapped = {.loses = true};
     uint8_t data = 1;
 
-    (void)state;
     virtual_network_set_tap(world.network, note, &tapped);
     send_bytes(&world, 2, 3, &data, 1);
     tapped.loses = false;
@@ -1032,14 +1007,13 @@ static void test_tap_that_loses(void **state)
 }
 
 /* No fault touches what is injected, and it is there at once. */
-static void test_inject(void **state)
+static void test_inject(void **)
 {
     struct world world = begin(&(struct virtual_link){.is_cut = true});
     struct gossip_address stranger = address_of(99);
     struct gossip_datagram datagram;
     unsigned host;
 
-    (void)state;
     assert_true(virtual_network_inject(world.network, 2, &stranger, (const uint8_t *)"abc", 3));
     assert_int_equal(waiting(&world, 2), 1);
     assert_true(virtual_network_take_woken(world.network, &host));
@@ -1056,13 +1030,12 @@ static void test_inject(void **state)
 }
 
 /* What was received stays as it is until the next receive, also while others are sent. */
-static void test_lent(void **state)
+static void test_lent(void **)
 {
-    struct world world = begin(&(struct virtual_link){0});
+    struct world world = begin(&(struct virtual_link){});
     struct gossip_datagram lent[3];
     struct gossip_datagram other;
 
-    (void)state;
     for (uint32_t i = 0; i < 3; i++)
         send_number(&world, 0, 1, i);
     advance(&world, 0);
@@ -1149,13 +1122,12 @@ static const struct virtual_link foul = {
 };
 
 /* The number is the same with every compiler, and a change of it breaks every recorded seed. */
-static void test_same_seed(void **state)
+static void test_same_seed(void **)
 {
     struct trace first = run(42, &foul, &(struct virtual_link){.jitter_ms = 7});
     struct trace second = run(42, &foul, &(struct virtual_link){.jitter_ms = 7});
     struct trace other = run(43, &foul, &(struct virtual_link){.jitter_ms = 7});
 
-    (void)state;
     assert_int_equal(first.count, second.count);
     assert_int_equal(first.hash, second.hash);
     assert_int_not_equal(first.hash, other.hash);
@@ -1164,7 +1136,7 @@ static void test_same_seed(void **state)
 }
 
 /* What is off, for whichever of its values is 0, changes nothing of the rest. */
-static void test_off_draws_nothing(void **state)
+static void test_off_draws_nothing(void **)
 {
     static const struct virtual_link on = {.latency_ms = 3, .jitter_ms = 90, .loss_ppm = 100000};
     static const struct virtual_link off[] = {
@@ -1174,7 +1146,6 @@ static void test_off_draws_nothing(void **state)
     };
     struct trace expected = run(5, &on, &on);
 
-    (void)state;
     assert_in_range(expected.count, MANY * 8 / 10, MANY);
     for (size_t i = 0; i < sizeof(off) / sizeof(off[0]); i++) {
         struct virtual_link both = off[i];
@@ -1190,13 +1161,12 @@ static void test_off_draws_nothing(void **state)
 }
 
 /* Swizzle: hosts are cut off one by one and come back in another order. */
-static void test_swizzle(void **state)
+static void test_swizzle(void **)
 {
     struct world world = begin(&(struct virtual_link){.latency_ms = 1});
     static const unsigned back[HOSTS] = {2, 0, 3, 1};
     uint32_t expected = 0;
 
-    (void)state;
     for (unsigned round = 0; round < 2 * HOSTS; round++) {
         unsigned host = round < HOSTS ? round : back[round - HOSTS];
         struct virtual_link link = {.latency_ms = 1, .is_cut = round < HOSTS};
@@ -1219,9 +1189,10 @@ static void test_swizzle(void **state)
 }
 
 /* A thousand hosts, each heard by some, with states of their own on every link used. */
-static void test_thousand_hosts(void **state)
+static void test_thousand_hosts(void **)
 {
-    enum { THOUSAND = 1000, ROUNDS = 20 };
+    constexpr int THOUSAND = 1000;
+    constexpr int ROUNDS = 20;
     static struct gossip_transport *transports[THOUSAND];
     struct virtual_network *network = virtual_network_create(9, THOUSAND);
     const struct virtual_link link = {
@@ -1230,7 +1201,6 @@ static void test_thousand_hosts(void **state)
     uint64_t received = 0;
     unsigned host;
 
-    (void)state;
     assert_non_null(network);
     virtual_network_set_default(network, &link);
     for (unsigned i = 0; i < THOUSAND; i++) {
@@ -1267,18 +1237,17 @@ static void test_thousand_hosts(void **state)
 }
 
 /* Wherever memory runs out, what was asked for has not happened, and the rest goes on. */
-static void test_no_memory(void **state)
+static void test_no_memory(void **)
 {
     const struct virtual_link link = {.latency_ms = 1};
-    struct world world = {0};
+    struct world world = {};
     struct gossip_address address = address_of(1);
     size_t nth = 0;
 
-    (void)state;
     do {
         allocation_fail(++nth);
         world.network = virtual_network_create(1, HOSTS);
-    } while (world.network == NULL);
+    } while (world.network == nullptr);
     assert_int_equal(nth, 5); /* After four that are needed. */
     allocation_fail(1);
     assert_null(virtual_network_open(world.network, 1, &address));
@@ -1299,7 +1268,7 @@ static void test_no_memory(void **state)
     }
     assert_int_equal(virtual_network_due(world.network), UINT64_MAX);
     allocation_fail(1);
-    assert_false(virtual_network_inject(world.network, 1, &address, NULL, 0));
+    assert_false(virtual_network_inject(world.network, 1, &address, nullptr, 0));
     send_number(&world, 0, 1, 2);
     advance(&world, 1);
     assert_int_equal(receive_number(&world, 1), 2);
@@ -1326,12 +1295,11 @@ static void test_no_memory(void **state)
 }
 
 /* Memory is used again: nothing is allocated for what is like what was. */
-static void test_memory_is_used_again(void **state)
+static void test_memory_is_used_again(void **)
 {
     struct world world = begin(&(struct virtual_link){.latency_ms = 3, .bandwidth = 100000000});
     size_t before = 0;
 
-    (void)state;
     for (unsigned i = 0; i < 1000; i++) {
         struct gossip_datagram datagram;
 
@@ -1348,24 +1316,22 @@ static void test_memory_is_used_again(void **state)
 }
 
 /* What is still on its way is freed with the network. */
-static void test_destroy(void **state)
+static void test_destroy(void **)
 {
     struct world world = begin(&(struct virtual_link){.latency_ms = 10});
 
-    (void)state;
     for (unsigned i = 0; i < 10; i++)
         send_number(&world, 0, 1, i);
     end(&world);
-    virtual_network_destroy(NULL);
+    virtual_network_destroy(nullptr);
 }
 
 /* What is sent while a host is held leaves when it is released, in its order, and not at all where
  * its transport is closed before. */
-static void test_held(void **state)
+static void test_held(void **)
 {
     struct world world = begin(&(struct virtual_link){.latency_ms = 5});
 
-    (void)state;
     virtual_network_hold(world.network, 0);
     assert_true(virtual_network_is_held(world.network, 0));
     for (uint32_t i = 0; i < 3; i++)
@@ -1413,13 +1379,12 @@ static bool gets_in(struct world *world, unsigned from, struct gossip_address to
     return receive_one(world, 0, &datagram);
 }
 
-static void test_nat(void **state)
+static void test_nat(void **)
 {
     struct world world = begin(&(struct virtual_link){.latency_ms = 1});
     struct gossip_address first;
     struct gossip_address second;
 
-    (void)state;
     virtual_network_set_nat(world.network, 0, 1000);
     assert_false(gets_in(&world, 1, address_of(0)));
     first = call_out(&world);
@@ -1492,5 +1457,5 @@ int main(void)
         cmocka_unit_test(test_destroy),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -6,22 +6,19 @@
 
 #include <errno.h>
 #include <poll.h>
-#include <stdbool.h>
 #include <stdlib.h>
 
 #include "gossip/gossip.h"
 #include "transport/address.h"
 #include "transport/udp.h"
 
-enum {
-    SHOWN_MAX = GOSSIP_DATAGRAM_MAX + 1,
-    PATIENCE_MS = 20000, /* Only a broken transport makes us wait that long. */
-};
+constexpr int SHOWN_MAX = GOSSIP_DATAGRAM_MAX + 1;
+constexpr int PATIENCE_MS = 20000; /* Only a broken transport makes us wait that long. */
 
 static inline struct gossip_transport *open_on(const struct transport_system *system,
                                                const char *listen)
 {
-    struct gossip_transport *transport = NULL;
+    struct gossip_transport *transport = nullptr;
     char explanation[400] = "";
     int error = udp_open(system, listen, explanation, sizeof(explanation), &transport);
 
@@ -107,7 +104,7 @@ static inline int fake_look_up(const char *name, const char *service, const stru
         errno = EIO; /* For EAI_SYSTEM. */
         return resolver_result;
     }
-    for (size_t i = 0; resolver_answers[i] != NULL; i++) {
+    for (size_t i = 0; resolver_answers[i] != nullptr; i++) {
         struct gossip_address address = parse(resolver_answers[i]);
         union socket_address *socket_address = calloc(1, sizeof(*socket_address));
         struct addrinfo *answer = calloc(1, sizeof(*answer));
@@ -124,7 +121,7 @@ static inline int fake_look_up(const char *name, const char *service, const stru
 
 static inline void fake_free_answers(struct addrinfo *answers)
 {
-    while (answers != NULL) {
+    while (answers != nullptr) {
         struct addrinfo *next = answers->ai_next;
 
         free(answers->ai_addr);

@@ -3,7 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-enum { PROGRAMS_MAX = 64 };
+constexpr int PROGRAMS_MAX = 64;
 
 static int (*programs[PROGRAMS_MAX])(void);
 static size_t program_count;

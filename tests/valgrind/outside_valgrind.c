@@ -16,7 +16,7 @@ static int compute(enum curve_call call, const uint8_t *in, size_t size, uint8_t
     case CURVE_IS_VALID:
         return crypto_core_ed25519_is_valid_point(in);
     case CURVE_SIGN:
-        return crypto_sign_detached(out, NULL, in + 64, size - 64, in);
+        return crypto_sign_detached(out, nullptr, in + 64, size - 64, in);
     case CURVE_VERIFY:
         return crypto_sign_verify_detached(in, in + 96, size - 96, in + 64);
     case CURVE_CONVERT:
@@ -33,7 +33,7 @@ static void serve(int socket)
     ssize_t size;
 
     while ((size = recv(socket, call, sizeof(call), 0)) > 0) {
-        uint8_t answer[1 + 32 + 64] = {0};
+        uint8_t answer[1 + 32 + 64] = {};
 
         answer[0] = (uint8_t)compute(call[0], call + 1, (size_t)size - 1, answer + 1);
         if (send(socket, answer, sizeof(answer), MSG_NOSIGNAL) < 0)

@@ -20,6 +20,7 @@ enum curve_call {
     CURVE_MULTIPLY, /* scalar, point: point */
 };
 
-enum { CURVE_SOCKET = 200, CURVE_MESSAGE_MAX = 4096 };
+constexpr int CURVE_SOCKET = 200;
+constexpr int CURVE_MESSAGE_MAX = 4096;
 
 #endif

@@ -60,7 +60,7 @@ static bool add_words(struct hand *hand, const char *words, char ret_error[SCRIP
 {
     uint64_t now_ms = hand_now(hand);
     const struct stage_ops *ops = hand->stage->ops;
-    struct text line = {0};
+    struct text line = {};
     bool is_added;
 
     text_print(&line, "at +%" PRIu64 "ms %s", script_pause(hand->script, now_ms - hand->last_ms),
@@ -183,7 +183,7 @@ static void add_chosen_json(const struct hand *hand, struct text *text)
     json_open_list(text, "chosen");
     for (unsigned i = 0; i < hand->script->node_count; i++)
         if (node_set_has(&chosen, i))
-            json_put_string(text, NULL, hand->script->nodes[i].name);
+            json_put_string(text, nullptr, hand->script->nodes[i].name);
     json_close_list(text);
 }
 
@@ -191,13 +191,14 @@ static void tell_done(const struct hand *hand, const struct guest *guest, uint64
                       struct hand_answer *what)
 {
     const struct statement *statement = last_statement(hand);
-    const struct reading *reading =
-        statement->kind == STATEMENT_GET ? play_reading(hand->play, hand->script->count - 1) : NULL;
+    const struct reading *reading = statement->kind == STATEMENT_GET
+                                        ? play_reading(hand->play, hand->script->count - 1)
+                                        : nullptr;
     char words[SCRIPT_LINE_MAX + 1];
 
     script_words(hand->script, statement, words, sizeof(words));
     if (guest->is_json) {
-        json_open(&what->out, NULL);
+        json_open(&what->out, nullptr);
         json_put_number(&what->out, "time_ms", time_ms);
         json_put_number(&what->out, "line", statement->line);
         json_put_string(&what->out, "text", words);
@@ -272,7 +273,7 @@ static bool do_statement(struct hand *hand, const struct guest *guest, struct ha
 
 void hand_look(struct hand *hand)
 {
-    struct hand_answer what = {0};
+    struct hand_answer what = {};
     bool is_get = last_statement(hand)->kind == STATEMENT_GET;
     uint64_t last_ms = hand->last_ms;
     unsigned number = 0;
@@ -308,7 +309,7 @@ void hand_tell_status(struct hand *hand, bool is_json, struct text *ret_text)
                              .stage = hand->stage,
                              .wiring = play_wiring(hand->play),
                              .path = hand->path,
-                             .waiting = hand->waiting >= 0 ? words : NULL};
+                             .waiting = hand->waiting >= 0 ? words : nullptr};
 
     if (hand->waiting >= 0)
         script_words(hand->script, last_statement(hand), words, sizeof(words));
@@ -361,8 +362,8 @@ static bool do_down(struct hand *hand, const struct guest *guest, struct hand_an
     judge_all(hand);
     written = hand_write_script(hand);
     play_end(hand->play);
-    hand->play = NULL;
-    hand->stage = NULL;
+    hand->play = nullptr;
+    hand->stage = nullptr;
     if (stage->signal != 0) {
         stage->ops->close(stage);
         return false;
@@ -383,7 +384,7 @@ void hand_do_asked(struct hand *hand)
 {
     for (unsigned i = 0; i < hand->guest_count && !hand->is_over;) {
         const struct guest *guest = &hand->guests[i];
-        struct hand_answer what = {0};
+        struct hand_answer what = {};
         unsigned before = hand->guest_count;
 
         if (guest->line && strcmp(guest->line, "down") == 0) {

@@ -17,11 +17,9 @@
 #include "cmd/base/allocate.h"
 #include "store/base/explanation.h"
 
-enum {
-    LOOK_MS = 1000,
-    REST_MS = 200, /* Between looks when the nodes can no longer be asked. */
-    LOG_ROOM = 65536,
-};
+constexpr int LOOK_MS = 1000;
+constexpr int REST_MS = 200; /* Between looks when the nodes can no longer be asked. */
+constexpr int LOG_ROOM = 65536;
 
 uint64_t hand_now(const struct hand *hand)
 {
@@ -99,7 +97,7 @@ static bool make_files(struct hand *hand)
 /* Starts the nodes. On an error complains and returns false. */
 static bool start(struct hand *hand)
 {
-    struct text witness = {0};
+    struct text witness = {};
     bool is_up;
 
     hand->play = play_begin(hand->script, hand->wish->seed, hand->stage, &hand->run.outcome);
@@ -166,7 +164,7 @@ static void add_next(const struct hand *hand, struct text *text)
 /* Tells the waiting command that the nodes are up. From then on, complaints go to the log. */
 static bool tell_ready(struct hand *hand, int socket)
 {
-    struct hand_answer what = {0};
+    struct hand_answer what = {};
     bool is_told;
     char byte;
 

@@ -50,7 +50,7 @@ void hand_answer(struct hand *hand, unsigned number, struct hand_answer *what)
 
 static void turn_away(int socket)
 {
-    struct hand_answer what = {0};
+    struct hand_answer what = {};
 
     hand_refuse(&what, EXIT_NO, "too many ask at once; try again");
     hand_send_answer(socket, &what); /* It fits into any socket's buffer, so this does not block. */
@@ -63,7 +63,7 @@ static void take_guests(struct hand *hand)
     const struct timeval patience = {.tv_sec = HAND_SEND_MS / 1000};
     int socket;
 
-    while ((socket = accept4(hand->listener, NULL, NULL, SOCK_CLOEXEC)) >= 0) {
+    while ((socket = accept4(hand->listener, nullptr, nullptr, SOCK_CLOEXEC)) >= 0) {
         struct epoll_event event = {.events = EPOLLIN, .data.fd = socket};
 
         if (hand->guest_count == HAND_GUESTS_MAX) {

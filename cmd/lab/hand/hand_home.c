@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { BACKLOG = 64 };
+constexpr int BACKLOG = 64;
 
 static enum exit_code open_directory(const char *path, struct hand_home *ret_home)
 {
@@ -31,9 +31,9 @@ static enum exit_code open_directory(const char *path, struct hand_home *ret_hom
 
 static struct hand_owner read_owner(const struct hand_home *home)
 {
-    struct hand_owner owner = {0};
+    struct hand_owner owner = {};
     int file = openat(home->directory.descriptor, HAND_LOCK, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-    FILE *stream = file >= 0 ? fdopen(file, "r") : NULL;
+    FILE *stream = file >= 0 ? fdopen(file, "r") : nullptr;
 
     if (stream && fscanf(stream, "%ld\n", &owner.process) == 1 &&
         fgets(owner.script, sizeof(owner.script), stream))
@@ -110,11 +110,11 @@ void hand_home_leave(struct hand_home *home)
 static void show_log(const struct hand_home *home)
 {
     int file = openat(home->directory.descriptor, HAND_LOG, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-    FILE *stream = file >= 0 ? fdopen(file, "r") : NULL;
+    FILE *stream = file >= 0 ? fdopen(file, "r") : nullptr;
     char line[1024];
 
     while (stream && fgets(line, sizeof(line), stream)) {
-        struct text escaped = {0};
+        struct text escaped = {};
 
         text_add_escaped(&escaped, line, strcspn(line, "\n"), TEXT_ESCAPE_TERMINAL);
         complain("lab: its log says: %s", escaped.data ? escaped.data : "");

@@ -8,7 +8,6 @@
 #include "cmd/lab/hand/hand.h"
 #include "cmd/sim/play/play.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -17,11 +16,9 @@
 #define HAND_LOCK   "up.lock" /* Held by the owner of the nodes; has its process and script. */
 #define HAND_LOG    "up.log"  /* The owner's complaints. */
 
-enum {
-    HAND_GUESTS_MAX = 32,
-    HAND_LINE_MAX = SCRIPT_LINE_MAX + 64,
-    HAND_SEND_MS = 10000, /* How long a guest may take to read its answer. */
-};
+constexpr int HAND_GUESTS_MAX = 32;
+constexpr int HAND_LINE_MAX = SCRIPT_LINE_MAX + 64;
+constexpr int HAND_SEND_MS = 10000; /* How long a guest may take to read its answer. */
 
 /* ---- The directory (hand_home.c). ---- */
 

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { CLOCK_MAX = 8192 };
+constexpr int CLOCK_MAX = 8192;
 
 static const char *state_of(const struct hand_view *view, unsigned node)
 {
@@ -39,7 +39,7 @@ static bool is_parted(const struct hand_view *view)
 static void add_node(const struct hand_view *view, unsigned node, struct text *text)
 {
     const struct journal_node *seen = &view->stage->journal->nodes[node];
-    struct stage_node place = {0};
+    struct stage_node place = {};
     size_t start = text->size;
     char clock[CLOCK_MAX];
 
@@ -92,7 +92,7 @@ static void add_link(const struct script_link *link, struct text *text)
 /* One line if all links are alike. */
 static void add_links(const struct hand_view *view, struct text *text)
 {
-    const struct script_link plain = {0};
+    const struct script_link plain = {};
     unsigned count = view->script->node_count;
     const struct script_link *first = count > 1 ? wiring_link(view->wiring, 0, 1) : &plain;
     bool are_alike = true;
@@ -154,7 +154,7 @@ void hand_print_status_json(const struct hand_view *view, struct text *ret_text)
 
         if (view->stage->ops->locate)
             view->stage->ops->locate(view->stage, i, &place);
-        json_open(ret_text, NULL);
+        json_open(ret_text, nullptr);
         json_put_string(ret_text, "node", script->nodes[i].name);
         json_put_string(ret_text, "state", state_of(view, i));
         json_put_known(ret_text, "code",
@@ -167,7 +167,7 @@ void hand_print_status_json(const struct hand_view *view, struct text *ret_text)
         json_open_list(ret_text, "cut_to");
         for (unsigned j = 0; j < script->node_count; j++)
             if (wiring_is_cut(view->wiring, i, j))
-                json_put_string(ret_text, NULL, script->nodes[j].name);
+                json_put_string(ret_text, nullptr, script->nodes[j].name);
         json_close_list(ret_text);
         if (seen->has_clock)
             lines_clock(view->stage->journal, script, &seen->clock, ret_text);

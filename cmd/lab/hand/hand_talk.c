@@ -42,7 +42,7 @@ bool hand_send_answer(int socket, const struct hand_answer *answer)
 
 bool hand_receive_answer(int socket, struct hand_answer *ret_answer)
 {
-    struct text all = {0};
+    struct text all = {};
     char block[16384];
     size_t out = 0;
     size_t error = 0;
@@ -51,7 +51,7 @@ bool hand_receive_answer(int socket, struct hand_answer *ret_answer)
     ssize_t count;
     bool is_whole;
 
-    *ret_answer = (struct hand_answer){0};
+    *ret_answer = (struct hand_answer){};
     while ((count = recv(socket, block, sizeof(block), 0)) != 0) {
         if (count < 0 && errno == EINTR)
             continue;

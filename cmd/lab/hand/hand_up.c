@@ -17,14 +17,14 @@
 #include "cmd/base/child.h"
 #include "cmd/base/kernel.h"
 
-enum { END_MS = 10000 };
+constexpr int END_MS = 10000;
 
 static enum exit_code make_script(const struct run_wish *wish, const char *nodes,
                                   const char *period, const char *absent, struct script *ret_script)
 {
     const struct stage_ops *ops = wish->place->ops;
     char error[SCRIPT_ERROR_MAX] = "";
-    struct text text = {0};
+    struct text text = {};
     struct gossip_time *time = gossip_system_time();
     bool is_read;
 
@@ -35,7 +35,7 @@ static enum exit_code make_script(const struct run_wish *wish, const char *nodes
         text_print(&text, "period %s\n", period);
     if (absent)
         text_print(&text, "absent-after %s\n", absent);
-    is_read = script_read(ret_script, NULL, room_text(&text), text.size, error);
+    is_read = script_read(ret_script, nullptr, room_text(&text), text.size, error);
     text_clear(&text);
     if (is_read && script_check_place(ret_script, ops->name, ops->abilities, error))
         return EXIT_OK;
@@ -80,8 +80,8 @@ static enum exit_code await_up(pid_t pid, int socket, const sigset_t *signals,
     struct pollfd waits[] = {
         {.fd = socket, .events = POLLIN},
         {.fd = signalfd(-1, signals, SFD_NONBLOCK | SFD_CLOEXEC), .events = POLLIN}};
-    struct hand_answer answer = {0};
-    struct signalfd_siginfo signal = {0};
+    struct hand_answer answer = {};
+    struct signalfd_siginfo signal = {};
     bool is_told = false;
 
     if (waits[1].fd < 0)
@@ -104,7 +104,7 @@ static enum exit_code await_up(pid_t pid, int socket, const sigset_t *signals,
     shutdown(socket, SHUT_RDWR); /* So that the process does not wait for our byte. */
     kill(pid, SIGTERM);
     child_wait(pid);
-    sigprocmask(SIG_SETMASK, before, NULL);
+    sigprocmask(SIG_SETMASK, before, nullptr);
     if (signal.ssi_signo != 0)
         run_end_by((int)signal.ssi_signo);
     return EXIT_NO;
@@ -150,7 +150,7 @@ static enum exit_code start(const struct run_wish *wish, struct script *script,
 enum exit_code hand_up(const struct run_wish *wish, const char *nodes, const char *period,
                        const char *absent)
 {
-    struct script script = {0};
+    struct script script = {};
     struct hand_home home;
     enum exit_code code = make_script(wish, nodes, period, absent, &script);
     sigset_t signals;
@@ -162,7 +162,7 @@ enum exit_code hand_up(const struct run_wish *wish, const char *nodes, const cha
         code = hand_home_take(wish->out, &home);
     if (code == EXIT_OK)
         code = start(wish, &script, &home, &signals, &before);
-    sigprocmask(SIG_SETMASK, &before, NULL);
+    sigprocmask(SIG_SETMASK, &before, nullptr);
     script_clear(&script);
     return code;
 }
@@ -170,7 +170,7 @@ enum exit_code hand_up(const struct run_wish *wish, const char *nodes, const cha
 /* Opens the process at the other end of the socket. */
 static int open_process(int socket)
 {
-    struct ucred peer = {0};
+    struct ucred peer = {};
     socklen_t size = sizeof(peer);
 
     if (getsockopt(socket, SOL_SOCKET, SO_PEERCRED, &peer, &size) < 0 || peer.pid <= 0)
@@ -189,8 +189,8 @@ static void await_end(int process)
 
 enum exit_code hand_ask(const struct run_wish *wish, const char *line)
 {
-    struct hand_answer answer = {0};
-    struct text request = {0};
+    struct hand_answer answer = {};
+    struct text request = {};
     bool is_end = strcmp(line, "down") == 0;
     enum exit_code code;
     int process;

@@ -16,7 +16,7 @@
 #define SCRIPT_NAME "script.lab" /* As in the results. */
 
 /* The struct of the first version ends here. */
-enum { PROGRAM_LEAST = offsetof(struct gossip_sim_program, end) + sizeof(void (*)(void *)) };
+constexpr int PROGRAM_LEAST = offsetof(struct gossip_sim_program, end) + sizeof(void (*)(void *));
 
 struct gossip_sim {
     struct gossip_sim_program program;
@@ -94,7 +94,7 @@ static bool check_later(const struct gossip_sim *sim, size_t first,
 static int refuse_line(struct gossip_sim *sim, const char *error, const char *lines,
                        unsigned before)
 {
-    unsigned long line = strtoul(error + strlen(SCRIPT_NAME ":"), NULL, 10);
+    unsigned long line = strtoul(error + strlen(SCRIPT_NAME ":"), nullptr, 10);
 
     refuse(sim, GOSSIP_ERR_INVALID, error);
     for (; line > before + 1 && strchr(lines, '\n'); line--)
@@ -143,7 +143,7 @@ void *gossip_sim_state(struct gossip_sim *sim, const char *name)
 {
     int node = sim->stage && name ? script_find_node(&sim->script, name, strlen(name)) : -1;
 
-    return node < 0 ? NULL : stage_sim_state(sim->stage, (unsigned)node);
+    return node < 0 ? nullptr : stage_sim_state(sim->stage, (unsigned)node);
 }
 
 void gossip_sim_wake(const struct gossip_sim_machine *machine, uint32_t ms)
@@ -166,7 +166,7 @@ static void end_run(struct gossip_sim *sim, bool is_played_out)
     if (is_played_out)
         play_out(sim->play);
     play_end(sim->play);
-    sim->stage = NULL;
+    sim->stage = nullptr;
     run_close(&sim->run, &sim->script, sim->seed, stage);
     sim->is_playing = false;
     sim->is_finished = true;
@@ -175,7 +175,7 @@ static void end_run(struct gossip_sim *sim, bool is_played_out)
 static bool write_results(struct gossip_sim *sim, const char *out, bool has_failed)
 {
     const struct text script = {.data = sim->script.text, .size = sim->script.size};
-    struct results results = {0};
+    struct results results = {};
     char complaint[2048] = "";
     enum exit_code code;
 
@@ -184,7 +184,7 @@ static bool write_results(struct gossip_sim *sim, const char *out, bool has_fail
     if (code == EXIT_OK)
         code = run_write_files(&results, sim->run.report.place, sim->seed, &sim->run);
     code = results_end(&results, code);
-    complain_into(NULL, 0);
+    complain_into(nullptr, 0);
     if (code != EXIT_OK) {
         text_print(&sim->explanation, "%s\n", complaint);
     } else if (has_failed) {
@@ -192,7 +192,7 @@ static bool write_results(struct gossip_sim *sim, const char *out, bool has_fail
         text_add_quoted(&sim->explanation, results.directory);
         text_add(&sim->explanation, "\n");
     }
-    sim->run.report.directory = NULL;
+    sim->run.report.directory = nullptr;
     results_clear(&results);
     return code == EXIT_OK;
 }

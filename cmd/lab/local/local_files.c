@@ -37,11 +37,11 @@ static bool each_entry(int from_in, const char *from, int to_in, const char *to,
 {
     int source = openat(from_in, from, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     int target = openat(to_in, to, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    DIR *listing = source >= 0 ? fdopendir(source) : NULL;
+    DIR *listing = source >= 0 ? fdopendir(source) : nullptr;
     const struct dirent *entry;
     bool is_good = listing && target >= 0;
 
-    while (is_good && (entry = readdir(listing)) != NULL)
+    while (is_good && (entry = readdir(listing)) != nullptr)
         if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
             is_good = act(source, target, entry->d_name);
     if (target >= 0)

@@ -8,13 +8,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-enum {
-    PORT_TRIES = 100,
-    /* Below the ports that systems choose for others (RFC 6335: from 49152; Linux: from 32768). So
-     * a node that was down finds its port still free. */
-    PORT_MIN = 15000,
-    PORT_MAX = 32000,
-};
+constexpr int PORT_TRIES = 100;
+/* Below the ports that systems choose for others (RFC 6335: from 49152; Linux: from 32768). So
+ * a node that was down finds its port still free. */
+constexpr int PORT_MIN = 15000;
+constexpr int PORT_MAX = 32000;
 
 static bool is_free(uint16_t port, unsigned index)
 {

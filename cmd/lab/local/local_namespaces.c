@@ -27,13 +27,11 @@
 #include "cmd/base/allocate.h"
 #include "cmd/base/child.h"
 
-enum {
-    PPM = 1000000,
-    NAT_PORT_FIRST = 20000,
-    NAT_PORTS = 10000,
-    NETWORKS = 250,
-    BURST_LEAST = 4000
-};
+constexpr int PPM = 1000000;
+constexpr int NAT_PORT_FIRST = 20000;
+constexpr int NAT_PORTS = 10000;
+constexpr int NETWORKS = 250;
+constexpr int BURST_LEAST = 4000;
 
 #define HOSTS "/etc/hosts"
 
@@ -65,7 +63,7 @@ static bool carry_out(const struct local *local, int space, const char *program,
 {
     char *path = path_of(local, "network");
     char *log = path_of(local, "network.log");
-    const char *arguments[] = {program, option, path, NULL};
+    const char *arguments[] = {program, option, path, nullptr};
     pid_t pid =
         local_write_file(path, text) ? child_start_program(program, arguments, space, log) : -1;
     bool is_good = pid > 0 && child_wait(pid) == EXIT_OK;
@@ -80,7 +78,7 @@ static bool run_ip(const struct local *local, int space, const char *format, ...
 
 static bool run_ip(const struct local *local, int space, const char *format, ...)
 {
-    struct text text = {0};
+    struct text text = {};
     va_list arguments;
     char lines[512];
     bool is_good;
@@ -213,7 +211,7 @@ static bool fail_to_fence(struct local *local, unsigned number)
 
 static bool fence(struct local *local, unsigned number)
 {
-    struct text text = {0};
+    struct text text = {};
     bool is_good;
 
     /* One transaction. The first line makes sure that there is a table to delete. */
@@ -251,7 +249,7 @@ bool local_nat(struct stage *stage, unsigned number, uint32_t timeout_ms)
 {
     struct local *local = local_of(stage);
     struct local_node *node = &local->nodes[number];
-    struct text text = {0};
+    struct text text = {};
     const char *port;
     bool is_good;
 
@@ -289,7 +287,7 @@ static bool shape(const struct local *local, int space, const char *device, uint
 {
     /* The kernel sends in bursts, which must hold a few datagrams and what one tick allows. */
     uint32_t burst = rate / 100 > BURST_LEAST ? rate / 100 : BURST_LEAST;
-    struct text text = {0};
+    struct text text = {};
     bool is_good;
 
     text_print(&text, "qdisc replace dev %s root ", device);
@@ -327,16 +325,17 @@ static bool extend_hosts(struct local *local, const char *lines)
 {
     struct local_mount *hosts = &local->hosts;
     char *path = room_print("%s/+hosts", local->place);
-    struct text text = {0};
+    struct text text = {};
     bool is_good;
 
     if (!hosts->is_mounted && hosts->original.size == 0)
         local_read_file(HOSTS, SIZE_MAX, &hosts->original);
     text_print(&text, "%s%s", room_text(&hosts->original), lines);
-    is_good = local_write_file(path, &text) &&
-              (hosts->is_mounted ||
-               (unshare(CLONE_NEWNS) == 0 && mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) == 0 &&
-                mount(path, HOSTS, NULL, MS_BIND, NULL) == 0));
+    is_good =
+        local_write_file(path, &text) &&
+        (hosts->is_mounted || (unshare(CLONE_NEWNS) == 0 &&
+                               mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) == 0 &&
+                               mount(path, HOSTS, nullptr, MS_BIND, nullptr) == 0));
     if (!is_good)
         local_refuse(local, "cannot give the nodes their own " HOSTS ": %s; play it --on sim",
                      strerror(errno));
@@ -365,7 +364,7 @@ void local_add_name(const void *context, unsigned number, struct text *ret_text)
 
 static bool write_names(struct local *local)
 {
-    struct text lines = {0};
+    struct text lines = {};
     bool is_good;
 
     text_add(&lines, "\n");

@@ -79,7 +79,7 @@ void stage_clear_killed(void)
 
     if (!listing)
         return; /* Making a directory there will fail too, and say why. */
-    while ((entry = readdir(listing)) != NULL) {
+    while ((entry = readdir(listing)) != nullptr) {
         char *path;
         int lock;
 

@@ -13,10 +13,8 @@
 
 #include "cmd/base/child.h"
 
-enum {
-    ENDING_MS = 2000, /* A node that has stopped answering ends within this time. */
-    LOOK_MS = 5,
-};
+constexpr int ENDING_MS = 2000; /* A node that has stopped answering ends within this time. */
+constexpr int LOOK_MS = 5;
 
 /* ---- Processes. ---- */
 
@@ -127,7 +125,7 @@ bool local_has_ended(struct local *local, unsigned number)
  * that does the cuts and the loss. */
 void local_add_faults(const struct local *local, unsigned node, struct text *ret_text)
 {
-    bool is_fenced = local->network->fence != NULL;
+    bool is_fenced = local->network->fence != nullptr;
 
     for (unsigned i = 0; i < local->count; i++) {
         const struct script_link *link = &local->links[i][node];
@@ -164,8 +162,8 @@ bool local_tell_links(struct local *local)
     }
     for (unsigned i = 0; i < local->count && is_good; i++) {
         struct local_node *node = &local->nodes[i];
-        struct text faults = {0};
-        struct text answer = {0};
+        struct text faults = {};
+        struct text answer = {};
 
         if (!node->is_stale || node->pid == 0 || node->is_paused)
             continue;

@@ -16,11 +16,9 @@
 #include "cmd/server/node/options.h"
 #include "cmd/sim/script/topology.h"
 
-enum {
-    JOINS = 2,
-    COMMAND_MS = 60000,
-    LOOK_MS = 2,
-};
+constexpr int JOINS = 2;
+constexpr int COMMAND_MS = 60000;
+constexpr int LOOK_MS = 2;
 
 /* The shell gets the directory and the name as arguments, so that they need no quotes. */
 #define SHELL_BEGINS "export GOSSIP_DIR=\"$1\" GOSSIP_NAME=\"$2\"; exec </dev/null; "
@@ -72,7 +70,7 @@ static void add_settings(const struct settings *settings, struct words *words)
             continue;
         word = room_print("--%s%s%s", setting->option->name, is_joined ? "=" : "",
                           is_joined ? setting->value : "");
-        add(words, word, is_joined ? NULL : setting->value);
+        add(words, word, is_joined ? nullptr : setting->value);
         free(word);
     }
 }
@@ -112,7 +110,7 @@ static void add_options(struct local *local, unsigned number, const struct setti
                    node->nat_ms > 0 ? ":" LOCAL_PORT : node->address + port);
     add(words, "--dir", node->path);
     add(words, "--listen", listen);
-    add(words, "--allow-faults", NULL);
+    add(words, "--allow-faults", nullptr);
     add(words, "--faults", node->faults);
     add_settings(settings, words);
     if (!node->is_guest && !settings_mention(settings, "join"))
@@ -134,7 +132,7 @@ static bool spawn_with(struct local *local, unsigned number, const struct settin
     const struct statement *program = script_setting(local->script, STATEMENT_PROGRAM);
     struct local_node *node = &local->nodes[number];
     bool has_shell = program && !node->program;
-    struct words words = {0};
+    struct words words = {};
 
     if (has_shell) {
         /* With exec the process is the program itself. env allows NAME=VALUE before it. */
@@ -158,7 +156,7 @@ bool local_spawn(struct local *local, unsigned number)
 {
     char error[SCRIPT_ERROR_MAX];
     struct node_options options;
-    struct text lines = {0};
+    struct text lines = {};
     bool is_good;
 
     script_config(local->script, number, local->base.configured, local_add_name, local, &lines);
@@ -178,7 +176,7 @@ bool local_run(struct local *local, unsigned number, const char *const *words)
     const struct local_node *node = &local->nodes[number];
     char *path = local_path(local, number, "+said");
     pid_t pid = child_start_program(node->program, words, node->space, path);
-    struct text said = {0};
+    struct text said = {};
     bool is_done = pid > 0 && child_wait(pid) == EXIT_OK;
 
     if (pid < 0)
@@ -204,12 +202,12 @@ void local_end_group(struct local *local, pid_t pid, uint64_t patience_ms)
     uint64_t end_ms = local_now(&local->base) + patience_ms;
     pid_t ended;
 
-    while ((ended = waitpid(-pid, NULL, WNOHANG)) >= 0) {
+    while ((ended = waitpid(-pid, nullptr, WNOHANG)) >= 0) {
         if (ended > 0)
             continue;
         if (local_now(&local->base) >= end_ms)
             kill(-pid, SIGKILL);
-        poll(NULL, 0, LOOK_MS);
+        poll(nullptr, 0, LOOK_MS);
     }
 }
 
@@ -237,7 +235,7 @@ static bool await_command(struct local *local, pid_t pid, int *ret_code)
 
 static void take_output(struct reading *reading, int code, const char *out, const char *errors)
 {
-    struct text text = {0};
+    struct text text = {};
 
     if (code != 0)
         local_read_file(errors, SCRIPT_OUTPUT_MAX, &text);
@@ -254,7 +252,7 @@ bool local_command(struct stage *stage, struct reading *reading)
     struct local *local = local_of(stage);
     char *out = local_path(local, reading->node, "+out"); /* No name of a node has a plus. */
     char *errors = local_path(local, reading->node, "+errors");
-    struct words words = {0};
+    struct words words = {};
     bool is_good = local_tell_links(local);
     int code = 0;
 

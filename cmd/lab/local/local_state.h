@@ -10,7 +10,6 @@
 #include "cmd/sim/play/stage.h"
 
 #include <signal.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

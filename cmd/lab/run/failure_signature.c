@@ -167,7 +167,7 @@ static bool keeps_link(const struct failure_signature *signature, const unsigned
 static bool has_no_new_fault(const struct failure_signature *signature,
                              const struct failure_signature *other)
 {
-    unsigned numbers[SCRIPT_NODES_MAX] = {0}; /* In signature, which may have more clones. */
+    unsigned numbers[SCRIPT_NODES_MAX] = {}; /* In signature, which may have more clones. */
     unsigned count = other->script->node_count;
 
     for (unsigned i = 0; i < count; i++) {

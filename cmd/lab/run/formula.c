@@ -2,7 +2,6 @@
 
 #include <ctype.h>
 #include <math.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -90,5 +89,5 @@ const char *formula_compute(const char *text, const char *name, double value, do
     if (strlen(text) > FORMULA_SIZE_MAX)
         return text + FORMULA_SIZE_MAX;
     *ret_result = compute(&formula, BIND_SUM);
-    return formula.is_wrong || *formula.at ? formula.at : NULL;
+    return formula.is_wrong || *formula.at ? formula.at : nullptr;
 }

@@ -5,7 +5,7 @@
 #ifndef GOSSIP_LAB_FORMULA_H
 #define GOSSIP_LAB_FORMULA_H
 
-enum { FORMULA_SIZE_MAX = 200 };
+constexpr int FORMULA_SIZE_MAX = 200;
 
 /* Works out text, where the variable name has value. The result may be infinite or NAN. Returns
  * NULL, or the place in text that cannot be read. */

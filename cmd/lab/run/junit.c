@@ -10,7 +10,7 @@
 
 #define NEXT "name another file after --junit"
 
-enum { OUTPUT_MAX = 1 << 16 }; /* Of one text. CI systems refuse large reports. */
+constexpr int OUTPUT_MAX = 1 << 16; /* Of one text. CI systems refuse large reports. */
 
 enum exit_code junit_open(struct junit *junit)
 {
@@ -25,7 +25,7 @@ enum exit_code junit_open(struct junit *junit)
         return EXIT_OK;
     /* `--junit *.lab` names a script. */
     if (pread(junit->file, start, sizeof(start) - 1, 0) != 0 && !strstr(start, "<testsuite")) {
-        struct text path = {0};
+        struct text path = {};
 
         text_add_quoted(&path, junit->path);
         complain("lab: %s exists and is no JUnit report; " NEXT, path.failed ? "it" : path.data);
@@ -42,7 +42,7 @@ enum exit_code junit_open(struct junit *junit)
 /* What is safe for a terminal holds no character that XML forbids. */
 static void add_line(struct text *text, const char *line, size_t length)
 {
-    struct text shown = {0};
+    struct text shown = {};
 
     text_add_escaped(&shown, line, length, TEXT_ESCAPE_SCRIPT);
     text->failed |= shown.failed;

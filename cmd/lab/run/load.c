@@ -16,7 +16,7 @@ const struct ready_script *ready_find(const char *name)
     for (size_t i = 0; i < ready_script_count; i++)
         if (strcmp(ready_scripts[i].name, name) == 0)
             return &ready_scripts[i];
-    return NULL;
+    return nullptr;
 }
 
 enum exit_code run_read(const char *name, struct text *ret_text)
@@ -30,7 +30,7 @@ enum exit_code run_read(const char *name, struct text *ret_text)
     }
     if (access(name, F_OK) < 0 && errno == ENOENT && !strpbrk(name, "./") &&
         strcmp(name, "-") != 0) {
-        struct text escaped = {0};
+        struct text escaped = {};
 
         text_add_escaped(&escaped, name, strlen(name), TEXT_ESCAPE_TERMINAL);
         complain("lab: there is no file %s, and no script of this name comes with the command; "
@@ -62,8 +62,8 @@ enum exit_code run_load(const struct run_wish *wish, const struct text *source,
 {
     const struct stage_ops *ops = wish->place->ops;
     char error[SCRIPT_ERROR_MAX];
-    struct text text = {0};
-    struct text problem = {0};
+    struct text text = {};
+    struct text problem = {};
     enum exit_code code = EXIT_DAMAGED;
 
     if (!parameters_expand(wish->parameters, source, &text, error)) {

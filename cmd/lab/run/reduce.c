@@ -9,7 +9,7 @@
 #include "cmd/lab/run/workers.h"
 
 /* Nodes that have lost each other try again once a minute. */
-enum { PATIENCE_MS = 2 * 60 * 1000 };
+constexpr int PATIENCE_MS = 2 * 60 * 1000;
 
 /* What a play finds. It is the exit code of its process. */
 enum finding {
@@ -88,7 +88,7 @@ static enum finding play_saved(const struct script *script, const struct goal *g
                                bool is_patient)
 {
     char error[SCRIPT_ERROR_MAX];
-    struct text text = {0};
+    struct text text = {};
     struct script saved;
 
     script_print(script, &text);

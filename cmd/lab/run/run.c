@@ -53,10 +53,10 @@ void run_print_command(const struct run_wish *wish, const char *directory, const
 void run_print_seeds(const struct run_wish *wish, uint64_t passed, uint64_t failed,
                      struct text *text)
 {
-    json_open(text, NULL);
+    json_open(text, nullptr);
     json_open_list(text, "seeds");
-    json_put_number(text, NULL, wish->seed);
-    json_put_number(text, NULL, wish->last);
+    json_put_number(text, nullptr, wish->seed);
+    json_put_number(text, nullptr, wish->last);
     json_close_list(text);
     json_put_number(text, "passed", passed);
     json_put_number(text, "failed", failed);
@@ -102,7 +102,7 @@ void run_finish(const struct run_wish *wish, const struct script *script, uint64
     if (signal != 0)
         run_end_by(signal);
     run->report.parameters = wish->parameters;
-    set_repeat(wish, NULL, run);
+    set_repeat(wish, nullptr, run);
 }
 
 bool run_play(const struct run_wish *wish, const struct script *script, uint64_t seed,
@@ -126,7 +126,7 @@ void run_print_verdict(const struct run_wish *wish, const struct run *run, bool 
 {
     struct report report = run->report;
 
-    report.repeat = NULL;
+    report.repeat = nullptr;
     lines_verdict(&report, saved);
     add_options(wish, &report, with_parameters, saved);
     text_add(saved, "\n");
@@ -142,7 +142,7 @@ enum exit_code run_write_verdicts(const struct run_wish *wish, const struct resu
     for (const char *at = verdicts->lines.data; at && *at && !text.failed;) {
         const char *options = at + strcspn(at, "\n") + 1;
         size_t length = strcspn(options, "\n");
-        struct text again = {0};
+        struct text again = {};
 
         run_print_command(wish, results->directory, "script.lab", &again);
         text_add_bytes(&again, options, length);
@@ -193,8 +193,8 @@ void run_end_progress(void)
 
 enum exit_code run_once(const struct run_wish *wish, const struct script *script)
 {
-    struct results results = {0};
-    struct text text = {0};
+    struct results results = {};
+    struct text text = {};
     struct run run;
     enum exit_code written;
     enum exit_code code;
@@ -203,7 +203,7 @@ enum exit_code run_once(const struct run_wish *wish, const struct script *script
         run_clear(&run);
         return EXIT_NO;
     }
-    written = run_write(wish, script, &run, NULL, &results);
+    written = run_write(wish, script, &run, nullptr, &results);
     if (wish->is_json)
         lines_verdict(&run.report, &text);
     else

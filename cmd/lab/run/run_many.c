@@ -9,10 +9,8 @@
 #include "cmd/base/units.h"
 #include "cmd/lab/run/series.h"
 
-enum {
-    FAILED_SHOWN_MAX = 20, /* Failed seeds to list. */
-    BAR_WIDTH = 30,
-};
+constexpr int FAILED_SHOWN_MAX = 20; /* Failed seeds to list. */
+constexpr int BAR_WIDTH = 30;
 
 /* What is known of many seeds. */
 struct many {
@@ -124,15 +122,15 @@ enum exit_code run_many(const struct run_wish *wish, const struct text *source,
 {
     struct many many = {.series = {.wish = wish, .source = source, .note = note_seed}};
     struct series *series = &many.series;
-    struct results results = {0};
-    struct text text = {0};
+    struct results results = {};
+    struct text text = {};
     enum exit_code written = EXIT_OK;
     enum exit_code code;
     struct run *first;
 
     series->context = &many;
     code = series_play(series);
-    first = series->first ? &series->first->run : NULL;
+    first = series->first ? &series->first->run : nullptr;
     /* After an error too, the seeds that were played have results. */
     if (series->passed + series->failed > 0)
         written = run_write(wish, script, first, &series->verdicts, &results);

@@ -10,9 +10,8 @@
 #include "cmd/base/output.h"
 #include "cmd/lab/run/reduce.h"
 
-static void tell_progress(void *context, const char *line)
+static void tell_progress(void *, const char *line)
 {
-    (void)context;
     if (isatty(STDERR_FILENO))
         fprintf(stderr, "\r%-60s", line);
 }
@@ -38,7 +37,7 @@ static void shrink(const struct run *run, struct text *ret_text)
     }
     if (!script_read(&script, whole->name, whole->text, whole->size, error))
         abort(); /* It was read before. */
-    tries = reduce(&script, &run->report, tell_progress, NULL);
+    tries = reduce(&script, &run->report, tell_progress, nullptr);
     run_end_progress();
     if (tries == 0) {
         text_print(ret_text, "# It cannot be made shorter, and fails with --seed %" PRIu64 ":\n%s",
@@ -71,7 +70,7 @@ static void print_shrunk(const char *script, const char *again, struct text *tex
 static void tell_suite(const struct run_wish *wish, const struct run *run)
 {
     const struct check *failure = outcome_failure(&run->outcome);
-    struct text text = {0};
+    struct text text = {};
 
     text_add(&text, failure->title);
     if (failure->line > 0)
@@ -86,8 +85,8 @@ static void tell_suite(const struct run_wish *wish, const struct run *run)
 enum exit_code run_conclude(const struct run_wish *wish, const struct run *run,
                             const struct results *results, struct text *summary)
 {
-    struct text shrunk = {0};
-    struct text again = {0};
+    struct text shrunk = {};
+    struct text again = {};
     enum exit_code written = EXIT_OK;
     enum exit_code code;
 

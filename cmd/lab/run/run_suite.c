@@ -35,7 +35,7 @@ struct ending {
 static void take_file(int file, struct text *text)
 {
     off_t size = file < 0 ? 0 : lseek(file, 0, SEEK_END);
-    char *room = size > 0 ? text_extend(text, (size_t)size) : NULL;
+    char *room = size > 0 ? text_extend(text, (size_t)size) : nullptr;
 
     if (size > 0 && (!room || pread(file, room, (size_t)size, 0) != size))
         abort(); /* No memory. */
@@ -49,7 +49,7 @@ static int wait_for(struct progress *progress, pid_t pid)
     int status = -1;
 
     while (waitpid(pid, &status, WNOHANG) == 0) {
-        int signal = sigwaitinfo(&progress->signals, NULL);
+        int signal = sigwaitinfo(&progress->signals, nullptr);
 
         if (signal > 0 && signal != SIGCHLD) {
             progress->signal = signal;
@@ -66,7 +66,7 @@ static void play_apart(struct progress *progress, struct ending *ending)
     pid_t pid = out < 0 || err < 0 ? -1 : worker_fork(SIGTERM);
 
     if (pid == 0) {
-        sigprocmask(SIG_SETMASK, &progress->before, NULL);
+        sigprocmask(SIG_SETMASK, &progress->before, nullptr);
         if (dup2(out, STDOUT_FILENO) < 0 || dup2(err, STDERR_FILENO) < 0)
             _exit(EXIT_MEMORY);
         exit(progress->suite->play(progress->suite->context));
@@ -85,7 +85,7 @@ static enum exit_code show(const struct progress *progress, const struct junit_t
     const char *directory = progress->wish->digest->directory;
     bool has_line = progress->suite->count > 1 && !progress->wish->is_json;
     bool is_brief = has_line && test->result == JUNIT_PASSED;
-    struct text text = {0};
+    struct text text = {};
     enum exit_code code;
 
     if (has_line) {
@@ -111,7 +111,7 @@ static enum exit_code play_script(struct progress *progress)
 {
     struct run_digest *digest = progress->wish->digest;
     struct junit_test test = {.name = progress->wish->name, .result = JUNIT_ERROR};
-    struct ending ending = {0};
+    struct ending ending = {};
     uint64_t began_ms = now_ms();
     enum exit_code code;
 
@@ -145,10 +145,10 @@ static enum exit_code play_script(struct progress *progress)
 static enum exit_code sum_up(const struct progress *progress)
 {
     const size_t *counts = progress->junit.counts;
-    struct text text = {0};
+    struct text text = {};
 
     if (progress->wish->is_json) {
-        json_open(&text, NULL);
+        json_open(&text, nullptr);
         json_put_number(&text, "scripts", progress->suite->count);
         json_put_number(&text, "passed", counts[JUNIT_PASSED]);
         json_put_number(&text, "failed", counts[JUNIT_FAILURE]);
@@ -193,7 +193,7 @@ enum exit_code run_suite(struct run_wish *wish, const struct run_suite *suite)
     struct progress progress = {
         .wish = wish, .suite = suite, .junit = {wish->place->ops->name, suite->junit}};
     struct run_digest *digest =
-        mmap(NULL, sizeof(*digest), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+        mmap(nullptr, sizeof(*digest), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     enum exit_code code;
 
     if (digest == MAP_FAILED)
@@ -205,9 +205,9 @@ enum exit_code run_suite(struct run_wish *wish, const struct run_suite *suite)
     if (code == EXIT_OK)
         code = play_all(&progress);
     text_clear(&progress.junit.tests);
-    wish->digest = NULL;
+    wish->digest = nullptr;
     munmap(digest, sizeof(*digest));
-    sigprocmask(SIG_SETMASK, &progress.before, NULL);
+    sigprocmask(SIG_SETMASK, &progress.before, nullptr);
     if (progress.signal != 0)
         run_end_by(progress.signal);
     return code;

@@ -41,7 +41,7 @@ static void print_again(const struct study *study, struct text *text)
 {
     const struct run_wish *wish = study->wish;
 
-    run_print_command(wish, study->has_script ? study->results.directory : NULL,
+    run_print_command(wish, study->has_script ? study->results.directory : nullptr,
                       study->has_script ? "script.lab" : wish->name, text);
     if (wish->last > wish->seed)
         text_print(text, " --seeds %" PRIu64 "..%" PRIu64, wish->seed, wish->last);
@@ -93,7 +93,7 @@ static void print_summary(const struct study *study, struct text *text)
 
 static void print_json(const struct study *study, struct text *text)
 {
-    struct text again = {0};
+    struct text again = {};
 
     run_print_seeds(study->wish, study->series.passed, study->series.failed, text);
     if (study->results.directory)
@@ -105,8 +105,8 @@ static void print_json(const struct study *study, struct text *text)
 
 static enum exit_code write_figure(struct study *study)
 {
-    struct text title = {0};
-    struct text text = {0};
+    struct text title = {};
+    struct text text = {};
     enum exit_code code;
 
     text_add(&title, "On ");
@@ -121,13 +121,13 @@ static enum exit_code write_figure(struct study *study)
 static enum exit_code write_sweep(struct study *study)
 {
     struct results *results = &study->results;
-    struct text text = {0};
+    struct text text = {};
     enum exit_code code = run_begin_results(study->wish, study->series.source, results);
 
     study->has_script = code == EXIT_OK;
     if (results->directory) {
-        code = first_error(
-            code, run_write_files(results, study->wish->place->ops->name, study->wish->seed, NULL));
+        code = first_error(code, run_write_files(results, study->wish->place->ops->name,
+                                                 study->wish->seed, nullptr));
         sweep_print_csv(&study->sweep, &text);
         code = results_save(results, code, "runs.csv", &text);
         code = first_error(code, write_figure(study));
@@ -146,14 +146,14 @@ static enum exit_code write_results(struct study *study)
 
     if (first) {
         parameters_choose(study->wish->parameters, first->case_index);
-        code = run_write(study->wish, &first->script, &first->run, NULL, &study->first_results);
+        code = run_write(study->wish, &first->script, &first->run, nullptr, &study->first_results);
     }
     return first_error(code, write_sweep(study));
 }
 
 static enum exit_code show(const struct study *study)
 {
-    struct text text = {0};
+    struct text text = {};
 
     if (study->wish->is_json)
         print_json(study, &text);
@@ -164,7 +164,7 @@ static enum exit_code show(const struct study *study)
         text_clear(&text);
         sweep_print_csv(&study->sweep, &text);
     }
-    return run_conclude(study->wish, study->series.first ? &study->series.first->run : NULL,
+    return run_conclude(study->wish, study->series.first ? &study->series.first->run : nullptr,
                         &study->first_results, &text);
 }
 

@@ -75,7 +75,7 @@ static enum exit_code play_turn(struct series *series, struct turn turn, struct 
 {
     struct played *played = &answer->played;
     const struct check *failure;
-    struct trial *trial = NULL;
+    struct trial *trial = nullptr;
     enum exit_code code = play_trial(series, turn, &trial);
 
     if (!trial)
@@ -119,7 +119,7 @@ static bool receive_text(FILE *file, struct text *text)
 
     if (fread(&size, sizeof(size), 1, file) != 1)
         return false;
-    room = size > 0 ? text_extend(text, size) : NULL;
+    room = size > 0 ? text_extend(text, size) : nullptr;
     return size == 0 || (room && fread(room, size, 1, file) == 1);
 }
 
@@ -128,7 +128,7 @@ static enum exit_code work(struct series *series, struct turn turn, unsigned ste
     enum exit_code code = file ? EXIT_OK : EXIT_MEMORY;
 
     for (; is_left(series->wish, turn) && code == EXIT_OK; advance(series->wish, &turn, step)) {
-        struct answer answer = {0};
+        struct answer answer = {};
 
         code = play_turn(series, turn, &answer);
         if (code == EXIT_OK &&
@@ -152,10 +152,10 @@ static bool start_worker(struct series *series, struct turn turn, unsigned step,
     if (worker->pid == 0)
         exit(work(series, turn, step, fdopen(ends[1], "w")));
     close(ends[1]);
-    worker->answers = worker->pid > 0 ? fdopen(ends[0], "r") : NULL;
+    worker->answers = worker->pid > 0 ? fdopen(ends[0], "r") : nullptr;
     if (!worker->answers)
         close(ends[0]);
-    return worker->answers != NULL;
+    return worker->answers != nullptr;
 }
 
 /* Returns code, or the error of a worker that has sent all its answers and then failed. */
@@ -199,7 +199,7 @@ static enum exit_code complain_of_turn(const struct run_wish *wish, struct turn 
                                        struct text *why)
 {
     text_add(why, "; play it alone: ");
-    run_print_command(wish, NULL, wish->name, why);
+    run_print_command(wish, nullptr, wish->name, why);
     text_print(why, " --seed %" PRIu64, turn.seed);
     parameters_choose(wish->parameters, turn.case_index);
     parameters_print(wish->parameters, false, why);
@@ -212,7 +212,7 @@ static enum exit_code complain_of_turn(const struct run_wish *wish, struct turn 
 static enum exit_code receive(struct series *series, struct turn turn, struct worker *worker,
                               struct answer *answer)
 {
-    struct text why = {0};
+    struct text why = {};
     enum exit_code code;
 
     if (fread(&answer->played, sizeof(answer->played), 1, worker->answers) != 1 ||
@@ -235,7 +235,7 @@ static enum exit_code receive(struct series *series, struct turn turn, struct wo
     if (!series->first || !series->first->run.outcome.passed)
         return code;
     destroy_trial(series->first);
-    series->first = NULL;
+    series->first = nullptr;
     text_add(&why, "has failed once and passed once, which is a fault of the simulator");
     return complain_of_turn(series->wish, turn, &why);
 }
@@ -254,13 +254,13 @@ static enum exit_code take(struct series *series, struct answer *answer)
 
 enum exit_code series_play(struct series *series)
 {
-    struct worker workers[WORKERS_MAX] = {0};
+    struct worker workers[WORKERS_MAX] = {};
     unsigned count = start_workers(series, workers);
     struct turn turn = {0, series->wish->seed};
     enum exit_code code = EXIT_OK;
 
     for (uint64_t i = 0; is_left(series->wish, turn) && code == EXIT_OK; i++) {
-        struct answer answer = {0};
+        struct answer answer = {};
 
         code = count > 0 ? receive(series, turn, &workers[i % count], &answer)
                          : play_turn(series, turn, &answer);
@@ -276,6 +276,6 @@ enum exit_code series_play(struct series *series)
 void series_clear(struct series *series)
 {
     destroy_trial(series->first);
-    series->first = NULL;
+    series->first = nullptr;
     text_clear(&series->verdicts.lines);
 }

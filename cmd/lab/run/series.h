@@ -13,7 +13,7 @@ struct played {
     uint64_t seed;
     bool passed;
     unsigned line; /* Of the first check that failed. */
-    char title[sizeof(((struct check *)NULL)->title)];
+    char title[sizeof(((struct check *)nullptr)->title)];
     struct figures figures;
 };
 

@@ -46,20 +46,20 @@ static const struct {
     [P95] = {"p95_ms", "Latency at p95", "ms"},
     [LONGEST] = {"max_ms", "Longest latency", "ms"},
     [GAP] = {"gap_ms", "Longest gap", "ms"},
-    [EVENTS] = {"events", "Events", NULL},
-    [DELIVERIES] = {"deliveries", "Deliveries", NULL},
-    [DATAGRAMS] = {"datagrams", "Datagrams", NULL},
+    [EVENTS] = {"events", "Events", nullptr},
+    [DELIVERIES] = {"deliveries", "Deliveries", nullptr},
+    [DATAGRAMS] = {"datagrams", "Datagrams", nullptr},
     [BYTES] = {"bytes", "Traffic", "bytes"},
-    [PER_EACH] = {"datagrams_per_event", "Datagrams per event", NULL},
-    [ROUNDS] = {"rounds", "Rounds", NULL},
+    [PER_EACH] = {"datagrams_per_event", "Datagrams per event", nullptr},
+    [ROUNDS] = {"rounds", "Rounds", nullptr},
     [FIRST_DETECTION] = {"first_detection_ms", "Time to first detection", "ms"},
     [DETECTION] = {"detection_ms", "Detection time", "ms"},
-    [FALSE_ALARMS] = {"false_alarms", "False alarms", NULL},
-    [PUSHED] = {"by_push", "Deliveries by push", NULL},
-    [PULLED] = {"by_exchange", "Deliveries by exchange", NULL},
-    [REUSED] = {"reused_names", "Names used again", NULL},
+    [FALSE_ALARMS] = {"false_alarms", "False alarms", nullptr},
+    [PUSHED] = {"by_push", "Deliveries by push", nullptr},
+    [PULLED] = {"by_exchange", "Deliveries by exchange", nullptr},
+    [REUSED] = {"reused_names", "Names used again", nullptr},
     [COVERAGE] = {"coverage_percent", "Nodes reached", "%"},
-    [COST] = {"datagrams_since_first_event", "Datagrams since the first event", NULL},
+    [COST] = {"datagrams_since_first_event", "Datagrams since the first event", nullptr},
     [FAILED] = {"passed", "Failed runs", "%"},
 };
 
@@ -127,7 +127,7 @@ void sweep_add(struct sweep *sweep, size_t case_index, uint64_t seed, bool passe
 void sweep_clear(struct sweep *sweep)
 {
     free(sweep->rows);
-    *sweep = (struct sweep){0};
+    *sweep = (struct sweep){};
 }
 
 /* The decimal number that value begins with, or NAN; *ret_unit is the rest. */
@@ -194,7 +194,7 @@ void sweep_print_csv(const struct sweep *sweep, struct text *ret_text)
  * it. */
 static char *case_name(struct parameters *parameters, size_t case_index, size_t first)
 {
-    struct text text = {0};
+    struct text text = {};
 
     parameters_choose(parameters, case_index);
     for (size_t i = first; i < parameters->count; i++)
@@ -279,7 +279,7 @@ void sweep_print_table(const struct sweep *sweep, struct text *ret_text)
  * to the chart. Zero needs no unit. */
 static void fill_columns(const struct parameter *axis, struct chart_column *ret_columns)
 {
-    const char *common = NULL;
+    const char *common = nullptr;
     bool are_alike = true;
     const char *unit;
 
@@ -318,7 +318,7 @@ static bool check_curve(const char *curve, const char *name)
 {
     double result;
     const char *wrong = formula_compute(formula_of(curve), name, 1, &result);
-    struct text text = {0};
+    struct text text = {};
 
     if (!wrong)
         return true;
@@ -423,7 +423,7 @@ static double compute_curve(const struct chart *chart, size_t curve, double numb
 
 static const char *chosen(const char *given, const char *usual)
 {
-    return !given ? usual : *given ? given : NULL;
+    return !given ? usual : *given ? given : nullptr;
 }
 
 void sweep_print_chart(const struct sweep *sweep, const char *subtitle, struct text *ret_text)
@@ -437,7 +437,7 @@ void sweep_print_chart(const struct sweep *sweep, const char *subtitle, struct t
                           .columns = columns,
                           .column_count = 1};
     size_t axis = axis_of(sweep->parameters);
-    char *names[CHART_CURVES_MAX] = {0};
+    char *names[CHART_CURVES_MAX] = {};
     char title[128];
 
     for (size_t i = 0; i < figure->curve_count; i++) {
@@ -455,7 +455,7 @@ void sweep_print_chart(const struct sweep *sweep, const char *subtitle, struct t
         snprintf(title, sizeof(title), "%s by %.32s", quantity, parameter->name);
         chart.column_count = parameter->count;
         chart.x_name = parameter->name;
-        chart.x_unit = parameter->is_percent ? "%" : NULL;
+        chart.x_unit = parameter->is_percent ? "%" : nullptr;
         chart.x_scale = figure->x_scale;
         chart.curves = (const char *const *)names;
         chart.curve_count = figure->curve_count;
@@ -463,7 +463,7 @@ void sweep_print_chart(const struct sweep *sweep, const char *subtitle, struct t
         chart.context = sweep;
     }
     chart.title = chosen(figure->title, title);
-    chart.subtitle = chart.title ? subtitle : NULL;
+    chart.subtitle = chart.title ? subtitle : nullptr;
     chart.x_name = chosen(figure->x_label, chart.x_name);
     write_chart(sweep, axis, chart, ret_text);
     for (size_t i = 0; i < figure->curve_count; i++)

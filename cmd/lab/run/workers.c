@@ -11,7 +11,8 @@
 #include "cmd/base/exit.h"
 
 /* Each node knows each other one: 300 nodes take 1.8 GiB. */
-enum { RUN_SIZE = 32 << 20, PAIR_SIZE = 22 << 10 };
+constexpr int RUN_SIZE = 32 << 20;
+constexpr int PAIR_SIZE = 22 << 10;
 
 unsigned workers_fitting(unsigned node_count)
 {
@@ -30,7 +31,7 @@ pid_t worker_fork(int death)
     pid_t pid;
 
     signal(SIGCHLD, SIG_DFL); /* If it is ignored, the system throws exit codes away. */
-    fflush(NULL);
+    fflush(nullptr);
     pid = fork();
     if (pid == 0 && (prctl(PR_SET_PDEATHSIG, death) < 0 || getppid() != parent))
         _exit(EXIT_NO);

@@ -9,7 +9,7 @@
 
 #include "cmd/base/text.h"
 
-enum { WORKERS_MAX = 256 };
+constexpr int WORKERS_MAX = 256;
 
 /* How many runs of so many nodes fit the cores and the memory at once; at least 1. */
 unsigned workers_fitting(unsigned node_count);

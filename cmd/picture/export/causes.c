@@ -182,5 +182,5 @@ void causes_clear(struct causes *causes)
         counts_clear(&causes->events[i].past);
     free(causes->events);
     free(causes->direct);
-    *causes = (struct causes){0};
+    *causes = (struct causes){};
 }

@@ -9,11 +9,17 @@
 #include "cmd/base/allocate.h"
 #include "cmd/picture/export/svg.h"
 
-enum { WIDTH = 640, MARGIN = 14, LEFT = 76, RIGHT = WIDTH - MARGIN, PLOT_HEIGHT = 280, INSET = 36 };
+constexpr int WIDTH = 640;
+constexpr int MARGIN = 14;
+constexpr int LEFT = 76;
+constexpr int RIGHT = WIDTH - MARGIN;
+constexpr int PLOT_HEIGHT = 280;
+constexpr int INSET = 36;
 
-enum { CURVE_STEPS = 120, NEVER_HEIGHT = 26 };
+constexpr int CURVE_STEPS = 120;
+constexpr int NEVER_HEIGHT = 26;
 
-#define ZERO_BELOW 1e-9 /* Less is an error of rounding. */
+constexpr double ZERO_BELOW = 1e-9; /* Less is an error of rounding. */
 
 /* The lines of a group: quartiles and median, or the share of failures within its interval. */
 enum level { LEVEL_LOW = -1, LEVEL_MIDDLE, LEVEL_HIGH };
@@ -323,7 +329,7 @@ static double draw_head(const struct chart *chart, struct text *text)
 static void draw_axis_name(struct text *text, double length, const char *name, const char *unit,
                            bool logarithmic)
 {
-    struct text label = {0};
+    struct text label = {};
 
     text_add(&label, name ? name : "");
     if (unit && *unit)
@@ -605,7 +611,7 @@ static void draw_notes(const struct plot *plot)
 
 void chart_write(const struct chart *chart, struct text *text)
 {
-    struct text head = {0};
+    struct text head = {};
     struct plot plot = {.chart = chart, .text = text, .top = draw_head(chart, &head) + 24};
 
     plot.places = room_new((chart->column_count + 1) * sizeof(*plot.places));

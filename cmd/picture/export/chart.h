@@ -7,7 +7,7 @@
 
 #include "cmd/base/text.h"
 
-enum { CHART_CURVES_MAX = 4 };
+constexpr int CHART_CURVES_MAX = 4;
 
 enum chart_scale {
     CHART_FITTING, /* The one on which the medians are straighter, or else less crowded. */

@@ -57,7 +57,7 @@ static void add_guarded(struct text *text, const char *cell)
 
 void csv_add_bytes(struct csv *csv, const void *data, size_t size)
 {
-    struct text cell = {0};
+    struct text cell = {};
 
     begin_cell(csv);
     text_add_escaped(&cell, data, size, TEXT_ESCAPE_TERMINAL);

@@ -7,7 +7,7 @@
 
 static void add_name(struct writer *writer, struct csv *csv, uint32_t event)
 {
-    struct text name = {0};
+    struct text name = {};
 
     if (event != PICTURE_NONE)
         writer_add_name(writer, event, &name);
@@ -18,7 +18,7 @@ static void add_name(struct writer *writer, struct csv *csv, uint32_t event)
 static void add_content(struct writer *writer, struct csv *csv, const struct picture_event *event)
 {
     char hash[2 * GOSSIP_HASH_SIZE + 1];
-    struct text clock = {0};
+    struct text clock = {};
 
     hex_write(event->hash, GOSSIP_HASH_SIZE, hash);
     writer_add_clock(writer, &event->clock, &clock);
@@ -38,7 +38,7 @@ static const char *kind_of(const struct picture_event *event)
 
 static const char *name_of(const struct picture *picture, uint32_t node)
 {
-    return node == PICTURE_NONE ? NULL : picture->nodes[node];
+    return node == PICTURE_NONE ? nullptr : picture->nodes[node];
 }
 
 static void add_delivery(void *context, const struct picture_delivery *delivery)
@@ -55,7 +55,7 @@ static void add_delivery(void *context, const struct picture_delivery *delivery)
     csv_add(&csv, picture->nodes[event->node]);
     csv_add(&csv, name_of(picture, delivery->from));
     if (delivery->is_own)
-        csv_add(&csv, NULL);
+        csv_add(&csv, nullptr);
     else
         csv_add_count(&csv, delivery->time_ms - event->time_ms);
     csv_add(&csv, kind_of(event));
@@ -65,7 +65,7 @@ static void add_delivery(void *context, const struct picture_delivery *delivery)
         text_add(csv.text, ",,,,");
     csv_add(&csv, event->key);
     csv_add(&csv, picture_via_word(delivery->via));
-    csv_add(&csv, NULL);
+    csv_add(&csv, nullptr);
     csv_end_row(&csv);
 }
 
@@ -80,7 +80,7 @@ static void add_other(struct writer *writer, const struct picture_fault *fault, 
     csv_add(&csv, fault->what);
     text_add(csv.text, ",,,");
     csv_add_number(&csv, delay_ms);
-    csv_add(&csv, NULL);
+    csv_add(&csv, nullptr);
     csv_add(&csv, data);
     text_add(csv.text, ",,,,,");
     csv_add(&csv, name_of(writer->picture, fault->peer));

@@ -6,7 +6,9 @@
 
 #include "cmd/base/allocate.h"
 
-enum { MARGIN = 14, HEAD_HEIGHT = 42, SYMBOL_WIDTH = 24 };
+constexpr int MARGIN = 14;
+constexpr int HEAD_HEIGHT = 42;
+constexpr int SYMBOL_WIDTH = 24;
 
 static struct svg_font node_font(const struct diagram *diagram)
 {
@@ -165,7 +167,7 @@ static void draw_head(struct writer *writer, double height, size_t arrows_drawn)
 {
     const char *title = writer->picture->title ? writer->picture->title : "events";
     struct svg_font font = {16, SVG_INK, .bold = true, .width_max = 340};
-    struct text facts = {0};
+    struct text facts = {};
 
     add_facts(writer, arrows_drawn, &facts);
     svg_begin(&writer->text, DIAGRAM_WIDTH, height, title);
@@ -180,7 +182,7 @@ static void draw_head(struct writer *writer, double height, size_t arrows_drawn)
 /* The head needs the height, so the body is drawn first. */
 void diagram_write(struct writer *writer)
 {
-    struct text body = {0};
+    struct text body = {};
     struct diagram diagram = {
         .writer = writer,
         .picture = writer->picture,

@@ -14,12 +14,10 @@
 #define DIAGRAM_TURN     "#c2500a"
 #define DIAGRAM_WALL     "#b0186b"
 
-enum {
-    DIAGRAM_WIDTH = 900,
-    DIAGRAM_MOMENTS_MAX = 120, /* With more, time is even. */
-    DIAGRAM_CURVE_HEIGHT = 76,
-    DIAGRAM_HIGH_ROW = 26, /* From here on, a row has room for labels. */
-};
+constexpr int DIAGRAM_WIDTH = 900;
+constexpr int DIAGRAM_MOMENTS_MAX = 120; /* With more, time is even. */
+constexpr int DIAGRAM_CURVE_HEIGHT = 76;
+constexpr int DIAGRAM_HIGH_ROW = 26; /* From here on, a row has room for labels. */
 
 struct diagram {
     struct writer *writer;

@@ -6,12 +6,10 @@
 #include "cmd/base/allocate.h"
 #include "cmd/picture/export/diagram.h"
 
-enum {
-    LABELS_MAX = 60,
-    HEADS_MAX = 300,   /* With more, most come at once: only slow ones are drawn. */
-    BUNDLES_MAX = 600, /* More are grey fog. */
-    SLOW_WIDTH = 5,
-};
+constexpr int LABELS_MAX = 60;
+constexpr int HEADS_MAX = 300;   /* With more, most come at once: only slow ones are drawn. */
+constexpr int BUNDLES_MAX = 600; /* More are grey fog. */
+constexpr int SLOW_WIDTH = 5;
 
 struct bundle {
     long key[4]; /* Place and node of its end, and of its start. */
@@ -120,7 +118,7 @@ static void draw_delays(const struct diagram *diagram, const struct bundles *bun
     for (size_t i = 0; i < bundles->count; i++) {
         size_t to = bundles->items[i].first->to;
         const struct picture_delivery *delivery = &picture->deliveries[to];
-        struct text label = {0};
+        struct text label = {};
         double width, x;
 
         text_add(&label, "+");

@@ -7,7 +7,10 @@
 #include "cmd/picture/export/diagram.h"
 
 /* A diagram within these limits shows the clock of each event. */
-enum { CLOCK_EVENTS = 30, CLOCK_AUTHORS = 6, CLOCK_ROW_HEIGHT = 60, CLOCK_ROWS = 2 };
+constexpr int CLOCK_EVENTS = 30;
+constexpr int CLOCK_AUTHORS = 6;
+constexpr int CLOCK_ROW_HEIGHT = 60;
+constexpr int CLOCK_ROWS = 2;
 
 /* Events of one node within a pixel. */
 struct spot {
@@ -34,7 +37,7 @@ static void gather(const struct diagram *diagram, struct spots *spots)
     for (size_t i = 0; i < picture->delivery_count; i++) {
         const struct picture_delivery *delivery = &picture->deliveries[i];
         struct spot *spot =
-            latest[delivery->node] ? &spots->items[latest[delivery->node] - 1] : NULL;
+            latest[delivery->node] ? &spots->items[latest[delivery->node] - 1] : nullptr;
         double x;
 
         if (!delivery->is_own)
@@ -83,7 +86,7 @@ static const char *caption_of(const struct diagram *diagram, const struct spot *
 
 static void draw_dot(const struct diagram *diagram, const struct spot *spot, double radius)
 {
-    struct text part = {0};
+    struct text part = {};
 
     text_print(diagram->text,
                "<circle class=\"event\" cx=\"%.1f\" cy=\"%.1f\" r=\"%.1f\" fill=\"%s\"><title>",
@@ -116,7 +119,7 @@ static void draw_strokes(const struct diagram *diagram, const struct spots *spot
 static bool draw_label(const struct diagram *diagram, const struct spot *spot, double *end,
                        struct text *text)
 {
-    struct text part = {0};
+    struct text part = {};
     double y = diagram_y(diagram, spot->node) - 9;
     double width = svg_label_width(name_font, name_of(diagram, spot, &part));
     struct svg_font font = {11.5, SVG_SOFT, .backed = true,
@@ -140,7 +143,7 @@ static bool draw_label(const struct diagram *diagram, const struct spot *spot, d
 static void draw_labels(const struct diagram *diagram, const struct spots *spots)
 {
     double *ends = room_new((diagram->picture->node_count + 1) * sizeof(*ends));
-    struct text labels = {0};
+    struct text labels = {};
     size_t count = 0;
 
     for (size_t i = 0; i < spots->count; i++)
@@ -156,7 +159,7 @@ static void draw_clocks(const struct diagram *diagram, const struct spots *spots
 {
     const struct svg_font font = {10.5, SVG_SOFT, .backed = true};
     double (*ends)[CLOCK_ROWS] = room_new((diagram->picture->node_count + 1) * sizeof(*ends));
-    struct text clock = {0};
+    struct text clock = {};
 
     for (const struct spot *spot = spots->items; spot < spots->items + spots->count; spot++) {
         size_t row = 0;
@@ -182,7 +185,7 @@ static void draw_clocks(const struct diagram *diagram, const struct spots *spots
 void diagram_draw_events(const struct diagram *diagram)
 {
     double length = (diagram->right - diagram->left) * (double)diagram->picture->node_count;
-    struct spots spots = {0};
+    struct spots spots = {};
     double radius;
 
     gather(diagram, &spots);

@@ -4,7 +4,7 @@
 
 #include "cmd/picture/export/diagram.h"
 
-enum { EXCHANGES_MAX = 1500 }; /* More are fog. */
+constexpr int EXCHANGES_MAX = 1500; /* More are fog. */
 
 /* A line to the peer, which ends in a dot if an answer came. */
 static void draw_exchange(const struct diagram *diagram, const struct picture_exchange *exchange)
@@ -49,7 +49,7 @@ bool diagram_draw_silences(const struct diagram *diagram)
 {
     const struct picture *picture = diagram->picture;
     double size = fmin(4, diagram->row_height / 4);
-    struct counts ends = {0}; /* By node: where its last one ends. */
+    struct counts ends = {}; /* By node: where its last one ends. */
     bool is_any = false;
 
     for (size_t i = 0; i < picture->fault_count; i++) {

@@ -9,7 +9,7 @@
 
 #define LACK "#8e3ccb"
 
-enum { SHADES = 16 };
+constexpr int SHADES = 16;
 
 struct profile {
     double means[DIAGRAM_WIDTH]; /* Within each pixel. */

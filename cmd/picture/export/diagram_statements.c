@@ -5,7 +5,12 @@
 
 #include "cmd/picture/export/diagram.h"
 
-enum { ROWS = 4, ROW_HEIGHT = 15, GAP = 10, VERBS_MAX = 64, RARE = 3, ROUTINE = 8 };
+constexpr int ROWS = 4;
+constexpr int ROW_HEIGHT = 15;
+constexpr int GAP = 10;
+constexpr int VERBS_MAX = 64;
+constexpr int RARE = 3;
+constexpr int ROUTINE = 8;
 
 enum rank { RANK_TELLING, RANK_RARE, RANK_OTHER, RANKS };
 

@@ -6,7 +6,9 @@
 
 #include "cmd/picture/export/diagram.h"
 
-enum { FOLD_WIDTH = 40, TICK_GAP = 48, TICKS_MAX = DIAGRAM_WIDTH / TICK_GAP + 1 };
+constexpr int FOLD_WIDTH = 40;
+constexpr int TICK_GAP = 48;
+constexpr int TICKS_MAX = DIAGRAM_WIDTH / TICK_GAP + 1;
 
 struct tick_unit {
     const char *name;
@@ -217,7 +219,7 @@ void diagram_draw_time(const struct diagram *diagram)
     struct ticks ticks = {unit_for(diagram->is_folded
                                        ? (uint64_t)fmax(1000, (double)busy_ms(diagram))
                                        : diagram->writer->end_ms)};
-    struct text name = {0};
+    struct text name = {};
 
     text_print(&name, "time (%s)", ticks.unit.name);
     if (diagram->writer->is_log && diagram->picture->event_count > 0) {

@@ -3,7 +3,7 @@
 
 #include "cmd/picture/export/writer.h"
 
-enum { LABEL_MAX = 40 };
+constexpr int LABEL_MAX = 40;
 
 /* Adds part inside of quotes, and clears it. Graphviz also reads entities there. */
 static void move_quoted(struct writer *writer, struct text *part)
@@ -20,7 +20,7 @@ static void move_quoted(struct writer *writer, struct text *part)
 
 static void add_name(struct writer *writer, const char *before, uint32_t event, const char *after)
 {
-    struct text name = {0};
+    struct text name = {};
 
     writer_add_name(writer, event, &name);
     text_add(&writer->text, before);
@@ -34,7 +34,7 @@ static void add_event(struct writer *writer, uint32_t number)
                                         "#f3ebfa", "#fbebf0", "#f0f1f3"};
     const struct picture_event *event = &writer->picture->events[number];
     const struct caused *caused = &writer->causes.events[number];
-    struct text caption = {0};
+    struct text caption = {};
 
     add_name(writer, "  \"", number, "\" [label=\"\\N\\n");
     writer_add_caption(writer, number, LABEL_MAX, &caption);

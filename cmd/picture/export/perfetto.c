@@ -22,7 +22,7 @@ static void begin_entry(struct text *text, char phase, const char *name, uint32_
                         uint64_t time_us)
 {
     text_add(text, phase == 'M' && node == PICTURE_NONE ? "\n" : ",\n");
-    json_open(text, NULL);
+    json_open(text, nullptr);
     json_put_string(text, "name", name);
     json_put_bytes(text, "ph", &phase, 1);
     json_put_number(text, "pid", process_of(node));
@@ -47,7 +47,7 @@ static void add_name(struct text *text, const char *what, uint32_t node, const c
 static void add_content(struct writer *writer, uint32_t number)
 {
     const struct picture_event *event = &writer->picture->events[number];
-    struct text part = {0};
+    struct text part = {};
 
     writer_add_caption(writer, number, WRITER_CAPTION_MAX, &part);
     json_put_text(&writer->text, "data", &part);
@@ -66,7 +66,7 @@ static void add_content(struct writer *writer, uint32_t number)
 static void add_slice(struct writer *writer, const struct picture_delivery *delivery,
                       uint64_t time_us)
 {
-    struct text name = {0};
+    struct text name = {};
 
     writer_add_name(writer, delivery->event, &name);
     begin_entry(&writer->text, 'X', writer_string(writer, &name), delivery->node, time_us);
@@ -133,7 +133,7 @@ static void add_deliveries(struct writer *writer)
 static void add_span(struct writer *writer, size_t index)
 {
     const struct picture_span *span = &writer->picture->spans[index];
-    struct text name = {0};
+    struct text name = {};
     char id[24];
 
     snprintf(id, sizeof(id), "%#zx", index + 1);
@@ -222,7 +222,7 @@ void perfetto_write(struct writer *writer)
 {
     const struct picture *picture = writer->picture;
 
-    json_open(&writer->text, NULL);
+    json_open(&writer->text, nullptr);
     json_open_list(&writer->text, "traceEvents");
     add_name(&writer->text, "process_name", PICTURE_NONE,
              picture->title ? picture->title : "cluster");

@@ -44,7 +44,7 @@ static void begin_life(struct shiviz *shiviz, uint32_t node)
 {
     const char *name = shiviz->writer->picture->nodes[node];
     struct life *life = &shiviz->lives[node];
-    struct text host = {0};
+    struct text host = {};
 
     for (const unsigned char *next = (const unsigned char *)name; *next; next++)
         text_print(&host, isalnum(*next) || strchr("._-#?", *next) ? "%c" : "%%%02x", *next);
@@ -83,7 +83,7 @@ static void add_host_and_clock(struct shiviz *shiviz, const struct life *life)
 
     text_add(&writer->text, writer_string(writer, &shiviz->hosts[life->host]));
     text_add(&writer->text, " ");
-    json_open(&writer->text, NULL);
+    json_open(&writer->text, nullptr);
     for (uint32_t host = 0; host < shiviz->host_count; host++)
         if (counts_get(&life->clock, host) > 0)
             json_put_number(&writer->text, writer_string(writer, &shiviz->hosts[host]),
@@ -108,7 +108,7 @@ static void end_line(struct writer *writer, struct text *part)
 
 static void add_time_and_event(struct writer *writer, const struct picture_delivery *delivery)
 {
-    struct text event = {0};
+    struct text event = {};
 
     if (writer->is_log)
         text_add_time(&writer->text, delivery->time_ms);
@@ -139,7 +139,7 @@ static void add_other(struct shiviz *shiviz, uint64_t time_ms, uint32_t node,
                       const char *const words[3])
 {
     struct life *life = &shiviz->lives[node];
-    struct text line = {0};
+    struct text line = {};
 
     if (life->number == 0)
         begin_life(shiviz, node);
@@ -159,7 +159,7 @@ static void add_other(struct shiviz *shiviz, uint64_t time_ms, uint32_t node,
 static void add_fault(void *context, const struct picture_fault *fault)
 {
     const struct picture *picture = ((struct shiviz *)context)->writer->picture;
-    const char *peer = fault->peer == PICTURE_NONE ? NULL : picture->nodes[fault->peer];
+    const char *peer = fault->peer == PICTURE_NONE ? nullptr : picture->nodes[fault->peer];
 
     if (fault->node != PICTURE_NONE)
         add_other(context, fault->time_ms, fault->node,

@@ -26,7 +26,7 @@ void svg_end(struct text *text)
 /* What is safe for a terminal holds no character that XML forbids. */
 static struct text printable(const char *string)
 {
-    struct text shown = {0};
+    struct text shown = {};
 
     text_add_escaped(&shown, string, strlen(string), TEXT_ESCAPE_SCRIPT);
     return shown;

@@ -6,7 +6,7 @@
 
 #include "cmd/base/allocate.h"
 
-enum { BLOCK_SIZE = 65536 };
+constexpr int BLOCK_SIZE = 65536;
 
 static void add_arrow(struct writer *writer, size_t from, size_t to)
 {

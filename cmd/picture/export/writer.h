@@ -8,7 +8,7 @@
 #include "cmd/picture/export/causes.h"
 #include "cmd/picture/export/export.h"
 
-enum { WRITER_CAPTION_MAX = 1000 }; /* Bytes of a payload. Only CSV has longer ones whole. */
+constexpr int WRITER_CAPTION_MAX = 1000; /* Bytes of a payload. Only CSV has longer ones whole. */
 
 /* Between two deliveries. In a run: from the sender's to the receiver's. In a log: from a direct
  * cause to its effect at another author. */

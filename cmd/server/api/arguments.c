@@ -8,7 +8,7 @@
 #include "cmd/args/nearest.h"
 #include "cmd/base/units.h"
 
-enum { NAME_SHOWN = 64 };
+constexpr int NAME_SHOWN = 64;
 
 const struct route_parameter route_common[] = {
     {.name = "full", .type = PARAMETER_FLAG, .text = "name authors with all their digits"},
@@ -18,7 +18,7 @@ const struct route_parameter route_common[] = {
     {.name = "short", .type = PARAMETER_FLAG, .text = "leave former authors and members out"},
     {.name = "colour", .type = PARAMETER_FLAG, .text = "colours in text"},
     {.name = "_", .type = PARAMETER_BYTES}, /* Ignored; clients add it against caches. */
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 bool route_is_read(const struct api_request *request)
@@ -37,7 +37,7 @@ static const struct route_parameter *find_in(const struct route_parameter *list,
     for (; list && list->name; list++)
         if (is_same(list->name, name))
             return list;
-    return NULL;
+    return nullptr;
 }
 
 static const struct route_parameter *find_parameter(const struct route *route, const char *name)
@@ -52,7 +52,7 @@ static const struct api_argument *find_argument(const struct api_request *reques
     for (size_t i = 0; i < request->argument_count; i++)
         if (is_same(request->arguments[i].name, name))
             return &request->arguments[i];
-    return NULL;
+    return nullptr;
 }
 
 /* 1, 0, or -1 if it is no flag. A name alone is on, but `force=` may come of an unset variable. */
@@ -200,7 +200,7 @@ static void clear_misfit(struct misfit *misfit)
 bool route_check(const struct route *route, const struct api_request *request,
                  struct api_response *response)
 {
-    struct misfit misfit = {{0}, {0}};
+    struct misfit misfit = {{}, {}};
     bool fits;
 
     if (request->is_encoded) {
@@ -251,7 +251,7 @@ const char *api_argument_bytes(const struct api_request *request, const char *na
     const struct api_argument *argument = find_declared(request, name);
 
     if (!argument)
-        return NULL;
+        return nullptr;
     *ret_size = argument->size;
     return argument->value ? argument->value : "";
 }

@@ -11,7 +11,7 @@ void api_forget_backup(struct backup *backup)
 {
     free(backup->path);
     text_clear(&backup->explanation);
-    *backup = (struct backup){0};
+    *backup = (struct backup){};
 }
 
 static void answer_backup_error(const struct backup *backup, int error,
@@ -50,13 +50,12 @@ static void begin_backup(struct api *api, const char *path, struct api_response 
     api_answer(response, false);
 }
 
-void api_handle_backup_begin(struct api *api, const struct subject *subject,
+void api_handle_backup_begin(struct api *api, const struct subject *,
                              const struct api_request *request, struct api_response *response)
 {
     const struct gossip_store *store = api->options.store;
     const char *path = api_argument(request, "file");
 
-    (void)subject;
     if (*path != '/')
         api_answer_error(response, 400, EXIT_USAGE, "file must be an absolute path",
                          "ask as /v1/backup?file=/path/to/file");
@@ -70,13 +69,11 @@ void api_handle_backup_begin(struct api *api, const struct subject *subject,
         begin_backup(api, path, response);
 }
 
-void api_handle_backup(struct api *api, const struct subject *subject,
-                       const struct api_request *request, struct api_response *response)
+void api_handle_backup(struct api *api, const struct subject *, const struct api_request *,
+                       struct api_response *response)
 {
     const struct backup *backup = &api->backup;
 
-    (void)subject;
-    (void)request;
     if (!backup->path) {
         api_answer_error(response, 404, EXIT_NO, "no backup was made since the node has started",
                          "start one with POST");

@@ -19,7 +19,7 @@ static enum gossip_use use_of(const struct api *api, const struct api_request *r
         return api_wants_complete(api, request) ? GOSSIP_USE_ACT : 0;
     if (reads == READS_VALUES)
         return api_is_set(request, "partial") ? 0 : GOSSIP_USE_READ;
-    after = request->route->handle == api_handle_watch ? api_argument(request, "after") : NULL;
+    after = request->route->handle == api_handle_watch ? api_argument(request, "after") : nullptr;
     return after && strcmp(after, "now") == 0 && !api_is_set(request, "partial") ? GOSSIP_USE_ACT
                                                                                  : 0;
 }
@@ -172,7 +172,7 @@ void api_handle_bootstrap(struct api *, const struct subject *subject,
                                       ? "the node takes what it has for its cluster's values\n"
                                       : "the node has had its cluster's values already\n");
     } else {
-        json_open(&response->body, NULL);
+        json_open(&response->body, nullptr);
         json_put_flag(&response->body, "bootstrapped", result > 0);
         json_close(&response->body);
     }

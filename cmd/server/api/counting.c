@@ -4,13 +4,13 @@
 #include "gossip/base/least.h"
 #include "gossip/library/host.h"
 
-static constexpr uint64_t WANTED_MS = 300000;
-static constexpr uint64_t IDLE_SLICE_MS = 2;
+constexpr uint64_t WANTED_MS = 300000;
+constexpr uint64_t IDLE_SLICE_MS = 2;
 /* A request takes several turns, and should not meet a slice in each. */
-static constexpr uint64_t IDLE_PAUSE_MS = 2;
-static constexpr uint64_t QUIET_MS = 1000;
+constexpr uint64_t IDLE_PAUSE_MS = 2;
+constexpr uint64_t QUIET_MS = 1000;
 /* After a pass, a node that goes on writing rests this many times as long. */
-static constexpr uint64_t REST_FACTOR = 50;
+constexpr uint64_t REST_FACTOR = 50;
 
 static void count_for(struct counting *counting, struct gossip *gossip, uint64_t ms)
 {

@@ -21,7 +21,7 @@ static bool is_at(const struct route *route, const struct api_request *request, 
 const struct route *route_find(const struct api_request *request, bool only_probes,
                                struct api_response *response)
 {
-    struct text allow = {0};
+    struct text allow = {};
 
     for (const struct route *route = routes; route < routes + route_count; route++)
         if (is_at(route, request, only_probes) &&
@@ -42,7 +42,7 @@ const struct route *route_find(const struct api_request *request, bool only_prob
                                "socket"
                              : "docs/reference/api.md, or gossip-api(7), lists all paths");
     text_clear(&allow);
-    return NULL;
+    return nullptr;
 }
 
 void api_handle_probe(struct api *api, const struct api_request *request,
@@ -50,7 +50,7 @@ void api_handle_probe(struct api *api, const struct api_request *request,
 {
     const struct route *route;
 
-    *ret_response = (struct api_response){0};
+    *ret_response = (struct api_response){};
     route = route_find(request, true, ret_response);
     if (route)
         route->probe(api, ret_response);
@@ -90,7 +90,7 @@ static bool may_ask(const struct api_request *request, struct api_response *resp
     const char *shows = request->route->shows;
 
     if (rank <= request->route->least && !(shows && !*shows) &&
-        !permit_shows(permit, shows ? api_argument(request, shows) : NULL)) {
+        !permit_shows(permit, shows ? api_argument(request, shows) : nullptr)) {
         char advice[sizeof(permit->prefix_text) + 96];
 
         snprintf(advice, sizeof(advice), "this request takes no key; in others, %s",
@@ -125,7 +125,7 @@ void api_handle(struct api *api, const struct api_request *request,
     struct api_request routed = *request;
     bool is_array;
 
-    *ret_response = (struct api_response){0};
+    *ret_response = (struct api_response){};
     routed.route = route_find(request, false, ret_response);
     if (!routed.route)
         return;

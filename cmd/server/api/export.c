@@ -76,5 +76,5 @@ void api_handle_export(struct api *api, const struct subject *subject,
                           API_BYTES, response);
     if (!out || !response->stream)
         return;
-    note_export(api, name == NULL, &response->notice);
+    note_export(api, name == nullptr, &response->notice);
 }

@@ -5,7 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { NAME_MAX_SIZE = 128, SECONDS_SIZE = 32 };
+constexpr int NAME_MAX_SIZE = 128;
+constexpr int SECONDS_SIZE = 32;
 
 /* Adds string and escapes only the characters in special, as the format demands: \ and newline in a
  * help text, also the quote in a label's value. */
@@ -98,13 +99,13 @@ void exposition_add_durations(struct text *ret_text, const char *name,
         if (i < durations->first || i > durations->last)
             continue;
         print_seconds(UINT64_C(1) << i, bound);
-        exposition_add(ret_text, part, (struct exposition_label[]){{"le", bound}, {NULL, NULL}},
-                       total);
+        exposition_add(ret_text, part,
+                       (struct exposition_label[]){{"le", bound}, {nullptr, nullptr}}, total);
     }
-    exposition_add(ret_text, part, (struct exposition_label[]){{"le", "+Inf"}, {NULL, NULL}},
+    exposition_add(ret_text, part, (struct exposition_label[]){{"le", "+Inf"}, {nullptr, nullptr}},
                    total);
     snprintf(part, sizeof(part), "%s_sum", name);
-    exposition_add_seconds(ret_text, part, NULL, durations->sum_us);
+    exposition_add_seconds(ret_text, part, nullptr, durations->sum_us);
     snprintf(part, sizeof(part), "%s_count", name);
-    exposition_add(ret_text, part, NULL, total);
+    exposition_add(ret_text, part, nullptr, total);
 }

@@ -24,7 +24,7 @@ void api_aim_faults(struct gossip_transport *faults, struct gossip *gossip)
 static void set_faults(struct api *api, const struct api_request *request, struct fault *faults,
                        struct api_response *response)
 {
-    struct text explanation = {0};
+    struct text explanation = {};
     struct faults_stats stats;
     size_t count;
 
@@ -48,12 +48,11 @@ static void set_faults(struct api *api, const struct api_request *request, struc
     api_answer(response, request->plain);
 }
 
-void api_handle_faults(struct api *api, const struct subject *subject,
-                       const struct api_request *request, struct api_response *response)
+void api_handle_faults(struct api *api, const struct subject *, const struct api_request *request,
+                       struct api_response *response)
 {
     struct fault *faults;
 
-    (void)subject;
     if (!api->options.faults) {
         api_answer_error(response, 403, EXIT_PERMISSION,
                          "this node takes no faults: it was not started with --allow-faults",

@@ -51,16 +51,15 @@ void api_handle_readyz(struct api *api, struct api_response *response)
     answer(response, is_ready(api, &response->body), "ready");
 }
 
-void api_handle_problems(struct api *api, const struct subject *subject,
+void api_handle_problems(struct api *, const struct subject *subject,
                          const struct api_request *request, struct api_response *response)
 {
     struct text *body = &response->body;
     bool has[PROBLEMS];
 
-    (void)api;
     problems_look(subject, has);
     if (!request->plain) {
-        json_open(body, NULL);
+        json_open(body, nullptr);
         json_open_list(body, "problems");
     }
     for (enum finding i = 0; i < PROBLEMS; i++) {
@@ -68,7 +67,7 @@ void api_handle_problems(struct api *api, const struct subject *subject,
             problem_text(subject, i, true, body);
             text_add(body, "\n");
         } else if (has[i]) {
-            json_put_string(body, NULL, finding_word(i));
+            json_put_string(body, nullptr, finding_word(i));
         }
     }
     if (!request->plain) {

@@ -40,7 +40,7 @@ static int next_version(struct api_stream *stream, struct text *ret_line)
         add_plain(history, &value, is_present, ret_line);
         return 1;
     }
-    json_open_value(ret_line, NULL, stream->names.names, &value);
+    json_open_value(ret_line, nullptr, stream->names.names, &value);
     if (!value.data)
         json_put_flag(ret_line, "deleted", true);
     json_put_flag(ret_line, "present", is_present);

@@ -9,19 +9,17 @@
 #include "gossip/format/frame.h"
 #include "gossip/library/host.h"
 
-enum {
-    /* One update reads the newest event of at most so many authors. The next one goes on. */
-    CLOCKS_MAX = 64,
-    /* An exact age takes one read for each member and author. Past this number we read, for each
-     * member, only the author of which it lacks the most. */
-    AGES_MAX = 256,
-    /* Two of n nodes meet in an exchange every n / 2 periods on average. After 3 n periods, all but
-     * one pair in 400 have met. */
-    GRACE_ROUNDS = 3,
-    GRACE_LEAST_MS = 2000,
-    /* Fewer exchanges say nothing about the link. */
-    EXCHANGES_LEAST = 8,
-};
+/* One update reads the newest event of at most so many authors. The next one goes on. */
+constexpr int CLOCKS_MAX = 64;
+/* An exact age takes one read for each member and author. Past this number we read, for each
+ * member, only the author of which it lacks the most. */
+constexpr int AGES_MAX = 256;
+/* Two of n nodes meet in an exchange every n / 2 periods on average. After 3 n periods, all but
+ * one pair in 400 have met. */
+constexpr int GRACE_ROUNDS = 3;
+constexpr int GRACE_LEAST_MS = 2000;
+/* Fewer exchanges say nothing about the link. */
+constexpr int EXCHANGES_LEAST = 8;
 
 /* What one update works with. */
 struct lag_update {
@@ -46,7 +44,7 @@ static int list_authors(struct lags *lags, struct lag_update *update)
             return GOSSIP_ERR_NOMEM;
         lags->newest = newest;
         while (lags->newest_count < count)
-            newest[lags->newest_count++] = (struct gossip_vclock){0};
+            newest[lags->newest_count++] = (struct gossip_vclock){};
     }
     update->authors = calloc((size_t)count + 1, sizeof(*update->authors));
     if (!update->authors)
@@ -84,7 +82,7 @@ static int gather(const struct lags *lags, struct lag_update *update,
                   const struct gossip_member *member)
 {
     int error =
-        gossip_vclock_copy(&update->has, member->has ? member->has : &(struct gossip_vclock){0});
+        gossip_vclock_copy(&update->has, member->has ? member->has : &(struct gossip_vclock){});
 
     for (uint32_t i = 0; i < update->author_count && error == GOSSIP_OK; i++)
         if (memcmp(update->authors[i].key, member->key, GOSSIP_KEY_SIZE) == 0)
@@ -365,7 +363,7 @@ static void clear_items(struct lags *lags)
     for (size_t i = 0; i < lags->count; i++)
         text_clear(&lags->items[i].why);
     free(lags->items);
-    lags->items = NULL;
+    lags->items = nullptr;
     lags->count = 0;
 }
 
@@ -401,7 +399,7 @@ void lags_clear(struct lags *lags)
     for (size_t i = 0; i < lags->newest_count; i++)
         gossip_vclock_clear(&lags->newest[i]);
     free(lags->newest);
-    *lags = (struct lags){0};
+    *lags = (struct lags){};
 }
 
 void lags_add_summary(const struct lags *lags, struct text *ret_text)

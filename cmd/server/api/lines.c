@@ -116,7 +116,7 @@ static bool publish_line(struct api_lines *lines, const struct batch_row *row,
         .complete = row->condition != GOSSIP_ALWAYS && all->complete,
         .seen = row->deletes != lines->has_seen_deletes || row->context ||
                         row->condition != GOSSIP_ALWAYS
-                    ? NULL
+                    ? nullptr
                     : all->seen,
         .received_by = all->received_by,
         .timeout_ms = all->timeout_ms};
@@ -173,7 +173,7 @@ void api_handle_lines(struct api *api, const struct api_request *request,
                       const struct gossip_publication *all, struct api_response *response)
 {
     const char *data = all->data;
-    const char *end = data ? data + all->data_size : NULL;
+    const char *end = data ? data + all->data_size : nullptr;
     size_t count;
 
     if (!batch_count_lines(data, all->data_size, &count, response) ||

@@ -8,20 +8,18 @@
 #include "gossip/base/least.h"
 #include "gossip/library/host.h"
 
-enum {
-    MARK_MS = 1000,
-    /* Readers share a look for this long, plus 50 times the processor time that it took. */
-    SERVES_LEAST_MS = 250,
-    SERVES_FACTOR = 50,
-    SERVES_MOST_MS = 3000,
-    /* After a longer pause, a look reads the newest events and no sample of the pause. */
-    FOLLOWED_MS = 5000,
-    FOLLOWED_COUNTING_MS = 1,
-};
+constexpr int MARK_MS = 1000;
+/* Readers share a look for this long, plus 50 times the processor time that it took. */
+constexpr int SERVES_LEAST_MS = 250;
+constexpr int SERVES_FACTOR = 50;
+constexpr int SERVES_MOST_MS = 3000;
+/* After a longer pause, a look reads the newest events and no sample of the pause. */
+constexpr int FOLLOWED_MS = 5000;
+constexpr int FOLLOWED_COUNTING_MS = 1;
 
 static uint64_t processor_ms(void)
 {
-    struct timespec used = {0};
+    struct timespec used = {};
 
     clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
     return (uint64_t)used.tv_sec * 1000 + (uint64_t)used.tv_nsec / 1000000;

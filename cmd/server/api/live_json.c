@@ -14,12 +14,12 @@ static void add_problems(const struct subject *subject, struct text *text)
     problems_look(subject, has);
     json_open_list(text, "problems");
     for (enum finding i = 0; i < PROBLEMS; i++) {
-        struct text sentence = {0};
+        struct text sentence = {};
 
         if (!has[i])
             continue;
         problem_text(subject, i, true, &sentence);
-        json_put_text(text, NULL, &sentence);
+        json_put_text(text, nullptr, &sentence);
     }
     json_close_list(text);
 }
@@ -27,9 +27,9 @@ static void add_problems(const struct subject *subject, struct text *text)
 /* The lines of `gossip status`, without their label. */
 static void add_warnings(const struct subject *subject, struct text *text)
 {
-    enum { LABEL_WIDTH = sizeof("warning") };
+    constexpr int LABEL_WIDTH = sizeof("warning");
     struct subject plain = *subject;
-    struct text lines = {0};
+    struct text lines = {};
 
     plain.colour = false;
     verdict_add_warnings(&plain, LABEL_WIDTH, &lines);
@@ -37,7 +37,7 @@ static void add_warnings(const struct subject *subject, struct text *text)
     for (size_t at = LABEL_WIDTH; at < lines.size && !lines.failed;) {
         size_t length = strcspn(lines.data + at, "\n");
 
-        json_put_bytes(text, NULL, lines.data + at, length);
+        json_put_bytes(text, nullptr, lines.data + at, length);
         at += length + 1 + LABEL_WIDTH;
     }
     json_close_list(text);
@@ -68,7 +68,7 @@ static void add_member(const struct lag *lag, struct text *text)
     static const char *const levels[] = {
         [LAG_BAD] = "bad", [LAG_UNSURE] = "unsure", [LAG_GOOD] = "good", [LAG_GONE] = "gone"};
 
-    json_open(text, NULL);
+    json_open(text, nullptr);
     json_put_string(text, "name", lag->name);
     json_put_hex(text, "key", lag->key, GOSSIP_ID_SIZE);
     json_put_flag(text, "self", lag->is_self);
@@ -90,7 +90,7 @@ static void add_authors(const struct subject *subject, struct text *text)
 
     json_open_list(text, "authors");
     for (uint32_t i = 0; gossip_author(subject->gossip, i, &author) == GOSSIP_OK; i++) {
-        json_open(text, NULL);
+        json_open(text, nullptr);
         json_put_string(text, "name", names_get(subject->names, i));
         json_put_hex(text, "id", author.id, GOSSIP_ID_SIZE);
         json_put_hex(text, "key", author.key, GOSSIP_ID_SIZE);
@@ -103,11 +103,11 @@ static void add_authors(const struct subject *subject, struct text *text)
 void live_json_begin(const struct live *live, const struct subject *subject, uint64_t start_ms,
                      struct text *ret_text)
 {
-    struct text summary = {0};
+    struct text summary = {};
     struct gossip_room room;
     bool has_room = subject_room(subject, &room);
 
-    json_open(ret_text, NULL);
+    json_open(ret_text, nullptr);
     json_put_string(ret_text, "node", gossip_identity_name(subject->identity));
     json_put_string(ret_text, "version", gossip_version());
     json_put_number(ret_text, "started_ms", start_ms);
@@ -143,7 +143,7 @@ void live_json_end(const struct live *live, const struct subject *subject, uint6
     json_put_flag(ret_text, "sample", is_sample);
     json_open_list(ret_text, "events");
     while (count-- > 0) {
-        json_put_key(ret_text, NULL);
+        json_put_key(ret_text, nullptr);
         text_add_bytes(ret_text, events[count]->json.data, events[count]->json.size);
     }
     json_close_list(ret_text);

@@ -11,9 +11,11 @@
 #include "cmd/base/colour.h"
 #include "cmd/base/units.h"
 
-enum { STATE_WIDTH = 9, CELL_SIZE = 128 };
+constexpr int STATE_WIDTH = 9;
+constexpr int CELL_SIZE = 128;
 
-enum { CLOCK_WIDTH = 34, NARROW_CLOCK_WIDTH = 18 };
+constexpr int CLOCK_WIDTH = 34;
+constexpr int NARROW_CLOCK_WIDTH = 18;
 
 static void add_time_of_day(struct text *text, uint64_t time_ms)
 {
@@ -164,7 +166,7 @@ static void add_events(const struct recent *recent, const struct subject *subjec
     int width = (int)strlen("EVENT");
     size_t clock_max = is_narrow ? NARROW_CLOCK_WIDTH : CLOCK_WIDTH;
     size_t clock_width = strlen("CLOCK");
-    struct text clock = {0};
+    struct text clock = {};
     char cell[CELL_SIZE];
 
     for (size_t i = 0; i < count; i++) {

@@ -45,7 +45,7 @@ static bool read_authors(const struct subject *subject, const char *names,
 
         good = api_read_node(subject, name, size, authors, &count, response);
         add_authors(filter, authors, count);
-        name = name[size] ? name + size + 1 : NULL;
+        name = name[size] ? name + size + 1 : nullptr;
     }
     free(authors);
     return good;
@@ -119,7 +119,7 @@ static bool read_filter(const struct subject *subject, const struct api_request 
 
     if (!api_read_prefix(request, "key", &prefix, response))
         return false;
-    filter->is_keyed = prefix != NULL;
+    filter->is_keyed = prefix != nullptr;
     if (prefix)
         memcpy(filter->prefix, prefix, strlen(prefix) + 1);
     return (!since || read_since(since, filter, response)) &&
@@ -163,7 +163,7 @@ static int next_line(struct api_stream *stream, struct text *ret_line)
     if (result < 0)
         return result;
     if (stream->plain) {
-        plain_event(stream->names.names, &event, *notes.key ? notes.key : NULL, &log->columns,
+        plain_event(stream->names.names, &event, *notes.key ? notes.key : nullptr, &log->columns,
                     ret_line);
     } else {
         json_event(stream->names.names, &event, &notes, ret_line);
@@ -188,7 +188,7 @@ void api_handle_log(struct api *api, const struct subject *subject,
     struct log_stream *log;
 
     if (read_filter(subject, request, &filter, response) &&
-        (log = api_stream_open(api, request, &kind, response)) != NULL) {
+        (log = api_stream_open(api, request, &kind, response)) != nullptr) {
         int error =
             contested ? GOSSIP_OK : note_floor(api, subject, &filter, limit, &response->notice);
 

@@ -45,7 +45,7 @@ struct metric {
     {                                                                                              \
         __VA_ARGS__,                                                                               \
         {                                                                                          \
-            NULL, NULL                                                                             \
+            nullptr, nullptr                                                                       \
         }                                                                                          \
     }
 #define ONE_OF(label_, words_, number) .label = (label_), .words = (words_), .value = (number)
@@ -55,16 +55,14 @@ struct metric {
     .label = "call", .words = all->call_words, .row = &all->store.calls[0].member,                 \
     .stride = sizeof(all->store.calls[0]), .is_left_out = !api->options.counted
 
-enum {
-    /* The histogram's first and last bucket, as powers of two: 16 us and 33 s. */
-    COMMIT_FIRST = 4,
-    COMMIT_LAST = 25,
-    KEPT_FAILED = GOSSIP_KEPT_UNSEALED + 1,
-    MEMBERS_SHOWN = 10,
-};
+/* The histogram's first and last bucket, as powers of two: 16 us and 33 s. */
+constexpr int COMMIT_FIRST = 4;
+constexpr int COMMIT_LAST = 25;
+constexpr int KEPT_FAILED = GOSSIP_KEPT_UNSEALED + 1;
+constexpr int MEMBERS_SHOWN = 10;
 
-static const char *const caller_words[] = {"member", "stranger", NULL};
-static const char *const file_words[] = {DIRECTORY_STORE, DIRECTORY_STORE "-wal", NULL};
+static const char *const caller_words[] = {"member", "stranger", nullptr};
+static const char *const file_words[] = {DIRECTORY_STORE, DIRECTORY_STORE "-wal", nullptr};
 
 /* What takes more than one call to find out. */
 struct figures {
@@ -114,7 +112,7 @@ static void gather_members(const struct subject *subject, struct figures *all)
             all->progresses[health.progress]++;
         all->holds[member.hold]++;
         all->lacking_revocation += member.lacks_revocation;
-        all->one_way += host_symptoms(subject->gossip, i).greets_from != NULL;
+        all->one_way += host_symptoms(subject->gossip, i).greets_from != nullptr;
         all->absent += member.is_absent;
         all->overtaken += member.is_overtaken;
         all->kept_bytes = most(all->kept_bytes, subject_kept_for(subject, &member));
@@ -329,7 +327,7 @@ static void add_all(struct api *api, const struct subject *subject, const struct
          "1 for the state of each URL that the node calls where UDP fails.", .add = add_links,
          .is_left_out = !websockets || websockets->count == 0},
         {"gossip_websocket_callers", "Connections at the port of --websocket.",
-         EACH("kind", caller_words, websockets ? websockets->callers : NULL),
+         EACH("kind", caller_words, websockets ? websockets->callers : nullptr),
          .is_left_out = !websockets || !websockets->listens},
         {"gossip_clock_authors", "Authors with events here.",
          .value = gossip_clock(subject->gossip)->count},

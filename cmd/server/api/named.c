@@ -7,7 +7,7 @@
 #include "cmd/answers/names.h"
 #include "gossip/format/token.h"
 
-enum { NAMES_MAX = 16384 };
+constexpr int NAMES_MAX = 16384;
 
 static const char separators[] = "{}, \t\r\n";
 
@@ -17,7 +17,7 @@ bool api_names_events(struct text *text)
     const char *token = strstr(text->data, before);
 
     if (!token)
-        return strpbrk(text->data, ":{") != NULL;
+        return strpbrk(text->data, ":{") != nullptr;
     token += strlen(before);
     text->size = strcspn(token, ")");
     memmove(text->data, token, text->size);
@@ -28,8 +28,8 @@ bool api_names_events(struct text *text)
 static int read_clock(const struct gossip *gossip, const char *text, struct gossip_vclock *clock,
                       struct text *ret_explanation)
 {
-    struct text word = {0};
-    struct names *names = NULL;
+    struct text word = {};
+    struct names *names = nullptr;
     int error = strlen(text) > NAMES_MAX ? GOSSIP_ERR_INVALID : names_of(gossip, &names);
 
     if (error == GOSSIP_ERR_INVALID)
@@ -64,7 +64,7 @@ static int by_id(const void *a, const void *b)
 int api_read_events(const struct gossip *gossip, const char *text, struct token *ret_token,
                     struct text *ret_explanation)
 {
-    struct gossip_vclock clock = {0};
+    struct gossip_vclock clock = {};
     struct gossip_author author;
     int error = read_clock(gossip, text, &clock, ret_explanation);
     struct token token = {.entries = calloc(clock.count + 1, sizeof(*token.entries))};

@@ -12,10 +12,10 @@
 
 #define HOW_TO_GET "run `gossip page` on the node's machine, and open the URL that it prints"
 
-static constexpr size_t SECRET_SIZE = 16;
-static constexpr size_t SECRET_DIGITS = 2 * SECRET_SIZE;
-static constexpr size_t NAME_DIGITS = 16;
-static constexpr unsigned COOKIE_S = 30 * 24 * 3600;
+constexpr size_t SECRET_SIZE = 16;
+constexpr size_t SECRET_DIGITS = 2 * SECRET_SIZE;
+constexpr size_t NAME_DIGITS = 16;
+constexpr unsigned COOKIE_S = 30 * 24 * 3600;
 
 /* Made of the files in page/ and in cmd/picture/page/. */
 extern const char live_html[];
@@ -157,7 +157,7 @@ static bool is_for_page(const char *path)
 void api_handle_page(struct api *api, const struct api_request *request,
                      struct api_response *ret_response, char ret_cookie[API_COOKIE_SIZE])
 {
-    struct api_response response = {0};
+    struct api_response response = {};
     struct api_request get = *request;
     char secret[SECRET_DIGITS + 1];
     char pair[API_COOKIE_SIZE];

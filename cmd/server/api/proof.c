@@ -33,14 +33,13 @@ static void show_proof(const struct subject *subject, const struct shown_proof *
     text_add(text, plain ? "" : "\n");
 }
 
-void api_handle_proofs(struct api *api, const struct subject *subject,
+void api_handle_proofs(struct api *, const struct subject *subject,
                        const struct api_request *request, struct api_response *response)
 {
     struct shown_proof proof;
     size_t index = 0;
     int found;
 
-    (void)api;
     while ((found = next_proof(subject, "", &index, &proof)) > 0)
         show_proof(subject, &proof, request->plain, &response->body);
     if (response->body.size == 0 && request->plain)
@@ -79,12 +78,11 @@ static bool find_proof(const struct subject *subject, const struct api_request *
     return false;
 }
 
-void api_handle_proof(struct api *api, const struct subject *subject,
+void api_handle_proof(struct api *, const struct subject *subject,
                       const struct api_request *request, struct api_response *response)
 {
     struct shown_proof proof;
 
-    (void)api;
     if (!find_proof(subject, request, &proof, response))
         return;
     show_proof(subject, &proof, request->plain, &response->body);
@@ -92,12 +90,11 @@ void api_handle_proof(struct api *api, const struct subject *subject,
 }
 
 /* Answers with the signed record itself, so that others can check it. */
-void api_handle_proof_record(struct api *api, const struct subject *subject,
+void api_handle_proof_record(struct api *, const struct subject *subject,
                              const struct api_request *request, struct api_response *response)
 {
     struct shown_proof proof;
 
-    (void)api;
     if (!find_proof(subject, request, &proof, response))
         return;
     text_add_bytes(&response->body, proof.record.bytes, proof.record.size);

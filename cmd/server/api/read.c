@@ -24,7 +24,7 @@ static bool judge_name(int error, struct text *explanation, const char *hint,
 bool api_read_node(const struct subject *subject, const char *text, size_t size,
                    uint32_t *ret_authors, size_t *ret_count, struct api_response *response)
 {
-    struct text explanation = {0};
+    struct text explanation = {};
     int error = names_find_node(subject->names, text, size, ret_authors, ret_count, &explanation);
 
     return judge_name(error, &explanation, KNOWN_AUTHORS, response);
@@ -33,7 +33,7 @@ bool api_read_node(const struct subject *subject, const char *text, size_t size,
 bool api_read_dot(const struct subject *subject, const char *text, struct gossip_dot *ret_dot,
                   struct api_response *response)
 {
-    struct text explanation = {0};
+    struct text explanation = {};
     int error = names_read_dot(subject->names, text, ret_dot, &explanation);
 
     return judge_name(error, &explanation, "`gossip log` shows the names of events", response);

@@ -8,7 +8,7 @@
 #include "cmd/server/api/state.h"
 #include "gossip/library/host.h"
 
-enum { NAMED_MAX = 3 };
+constexpr int NAMED_MAX = 3;
 
 /* The members among the receipts of which only a neighbour has told. */
 static uint64_t count_indirect(const struct subject *subject, const struct api_wait *wait)
@@ -124,7 +124,7 @@ void api_add_written(const struct api *api, const struct names *names,
                                    .received_by =
                                        received_by > 0 ? count_receipts(&subject, &wait) : 0,
                                    .line = line};
-    struct text error = {0};
+    struct text error = {};
 
     subject.names = names;
     if (result->error == GOSSIP_ERR_UNCONFIRMED) {
@@ -175,7 +175,7 @@ static void answer_left(const struct subject *subject, const struct api_wait *wa
 static void refuse_leave(const struct subject *subject, int status, enum exit_code code,
                          const char *error, const char *step, struct api_response *response)
 {
-    struct text hint = {0};
+    struct text hint = {};
 
     advice_add(subject, step, SIZE_MAX, &hint);
     if (hint.failed)

@@ -8,7 +8,7 @@
 #include "gossip/values.h"
 
 /* With hundreds of authors an update reads fewer events: their clocks have so many entries. */
-enum { ENTRIES_MAX = 20000 };
+constexpr int ENTRIES_MAX = 20000;
 
 static const struct arrival *arrival_at(const struct recent *recent, uint64_t index)
 {
@@ -40,7 +40,7 @@ static const struct arrival *find_arrival(const struct recent *recent, uint64_t 
         else
             high = middle;
     }
-    return low == oldest || low == recent->arrival_count ? NULL : arrival_at(recent, low);
+    return low == oldest || low == recent->arrival_count ? nullptr : arrival_at(recent, low);
 }
 
 static void add_payload(struct text *text, const struct gossip_event *event)
@@ -77,7 +77,8 @@ void recent_put_clock(const struct gossip_vclock *clock, struct text *text)
 
     json_open_list(text, "clock");
     for (uint32_t author = 0; entry < clock->count; author++)
-        json_put_number(text, NULL, clock->authors[entry] == author ? clock->counters[entry++] : 0);
+        json_put_number(text, nullptr,
+                        clock->authors[entry] == author ? clock->counters[entry++] : 0);
     json_close_list(text);
 }
 
@@ -87,7 +88,7 @@ static void add_json(const struct recent *recent, const struct gossip_event *eve
     const struct arrival *arrival = find_arrival(recent, event->delivery);
     struct text *text = &kept->json;
 
-    json_open(text, NULL);
+    json_open(text, nullptr);
     json_put_number(text, "author", event->dot.author);
     json_put_number(text, "seq", event->dot.seq);
     json_put_number(text, "time_ms", event->time_ms);
@@ -114,12 +115,12 @@ static int keep(struct recent *recent, struct gossip *gossip, const struct gossi
         .delivery = event->delivery, .dot = event->dot, .time_ms = event->time_ms};
     char key[GOSSIP_VALUE_KEY_MAX + 1];
     int has_key = gossip_event_key(gossip, event->dot, key);
-    int error = has_key < 0 ? has_key : describe(event, has_key ? key : NULL, &kept.text);
+    int error = has_key < 0 ? has_key : describe(event, has_key ? key : nullptr, &kept.text);
 
     if (error == GOSSIP_OK)
         error = gossip_vclock_copy(&kept.clock, event->clock);
     if (error == GOSSIP_OK)
-        add_json(recent, event, has_key ? key : NULL, &kept);
+        add_json(recent, event, has_key ? key : nullptr, &kept);
     if (error < 0 || kept.json.failed) {
         clear_event(&kept);
         return error < 0 ? error : GOSSIP_ERR_NOMEM;

@@ -7,12 +7,10 @@
 
 #include "cmd/answers/subject.h"
 
-enum {
-    RECENT_READ_MAX = 100, /* Events that one update reads. */
-    RECENT_KEPT = 512,     /* Enough for a reader that has missed four updates. */
-    RECENT_ARRIVALS = 4096,
-    RECENT_PAYLOAD_MAX = 120, /* Bytes of a payload that are shown. */
-};
+constexpr int RECENT_READ_MAX = 100; /* Events that one update reads. */
+constexpr int RECENT_KEPT = 512;     /* Enough for a reader that has missed four updates. */
+constexpr int RECENT_ARRIVALS = 4096;
+constexpr int RECENT_PAYLOAD_MAX = 120; /* Bytes of a payload that are shown. */
 
 struct recent_event {
     uint64_t delivery;

@@ -11,13 +11,13 @@
 #include "gossip/library/host.h"
 
 /* How long an answer waits for the members that somebody hears. */
-enum { SPREADING_MS = 3000 };
+constexpr int SPREADING_MS = 3000;
 
 static bool has_none(const struct subject *subject, members_test *test)
 {
     size_t index = 0;
 
-    return !members_next(subject, test, NULL, &index);
+    return !members_next(subject, test, nullptr, &index);
 }
 
 static void begin_notice(struct api_response *response)
@@ -32,9 +32,8 @@ static bool is_getting_it(const struct subject *subject, size_t index)
     return members_lacks_revocation(subject, index) && !members_is_out_of_reach(subject, index);
 }
 
-static bool has_spread(const struct subject *subject, const struct api_wait *wait)
+static bool has_spread(const struct subject *subject, const struct api_wait *)
 {
-    (void)wait;
     return has_none(subject, is_getting_it);
 }
 
@@ -46,7 +45,7 @@ static void answer_revoked(const struct subject *subject, const struct api_wait 
         text_add(&response->notice, wait->notice.data);
     if (!wait->plain && !response->body.failed) {
         response->body.size = (size_t)(strrchr(response->body.data, '}') - response->body.data);
-        json_put_members(&response->body, "lacking", subject, members_lacks_revocation, NULL);
+        json_put_members(&response->body, "lacking", subject, members_lacks_revocation, nullptr);
         json_close(&response->body);
     }
     if (!has_none(subject, members_lacks_revocation)) {
@@ -64,18 +63,18 @@ void api_answer_revoked(struct api *api, const struct subject *subject,
     static const struct api_condition spread = {.is_met = has_spread, .answer = answer_revoked};
     struct api_wait done = {
         .plain = request->plain, .body = response->body, .notice = response->notice};
-    struct api_response refusal = {0};
+    struct api_response refusal = {};
     struct api_wait *wait;
 
     if (done.body.failed || done.notice.failed) {
         api_answer_failure(response, GOSSIP_ERR_NOMEM);
         return;
     }
-    response->body = response->notice = (struct text){0};
+    response->body = response->notice = (struct text){};
     host_ask_members(subject->gossip);
     /* The change is made. So if the request cannot wait, it is answered at once. */
     wait = api->ends || !api_has_room(api, request, WATCHER_WAIT, &refusal)
-               ? NULL
+               ? nullptr
                : api_wait_open(api, request, &refusal);
     api_response_clear(&refusal);
     if (!wait) {
@@ -92,9 +91,8 @@ void api_answer_revoked(struct api *api, const struct subject *subject,
 
 /* ---- for=revocations ---- */
 
-static bool is_complete(const struct subject *subject, const struct api_wait *wait)
+static bool is_complete(const struct subject *subject, const struct api_wait *)
 {
-    (void)wait;
     return has_none(subject, members_lacks_revocation);
 }
 
@@ -116,10 +114,9 @@ static void answer_complete(const struct subject *subject, const struct api_wait
     api_answer(response, wait->plain);
 }
 
-static void explain_incomplete(const struct subject *subject, const struct api_wait *wait,
+static void explain_incomplete(const struct subject *subject, const struct api_wait *,
                                struct text *ret_text)
 {
-    (void)wait;
     revocations_add_lacking(subject, ret_text);
 }
 

@@ -3,7 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { PLACES = 4096, FORMS = 8, BYTES_MAX = 2 << 20 };
+constexpr int PLACES = 4096;
+constexpr int FORMS = 8;
+constexpr int BYTES_MAX = 2 << 20;
 
 struct shared_line {
     struct line_name name;    /* Without its pointer, */
@@ -39,7 +41,7 @@ static void drop(struct shared_lines *lines, size_t place)
         return;
     lines->bytes -= line->name.basis_size + line->size;
     free(line);
-    lines->items[place] = NULL;
+    lines->items[place] = nullptr;
 }
 
 void shared_lines_clear(struct api *api)
@@ -47,7 +49,7 @@ void shared_lines_clear(struct api *api)
     for (size_t i = 0; api->shared_lines && i < PLACES; i++)
         drop(api->shared_lines, i);
     free(api->shared_lines);
-    api->shared_lines = NULL;
+    api->shared_lines = nullptr;
 }
 
 static bool have_same_names(const struct names_cache *a, const struct names_cache *b)
@@ -60,14 +62,14 @@ const char *shared_lines_find(const struct api_stream *stream, const struct line
                               size_t *ret_size)
 {
     const struct shared_lines *lines = stream->api->shared_lines;
-    const struct shared_line *line = lines ? lines->items[place_of(stream, name)] : NULL;
+    const struct shared_line *line = lines ? lines->items[place_of(stream, name)] : nullptr;
 
     if (!line || line->name.delivery != name->delivery || line->name.kind != name->kind ||
         line->name.end < name->end || line->plain != stream->plain ||
         !have_same_names(&line->names, &stream->names) ||
         line->name.basis_size != name->basis_size ||
         memcmp(line->bytes, name->basis, name->basis_size) != 0)
-        return NULL;
+        return nullptr;
     *ret_size = line->size;
     return line->bytes + name->basis_size;
 }
@@ -95,8 +97,8 @@ void shared_lines_add(const struct api_stream *stream, const struct line_name *n
         return;
     *copy = (struct shared_line){
         .name = *name, .names = stream->names, .plain = stream->plain, .size = size};
-    copy->name.basis = NULL;
-    copy->names.names = NULL;
+    copy->name.basis = nullptr;
+    copy->names.names = nullptr;
     memcpy(copy->bytes, name->basis, name->basis_size);
     memcpy(copy->bytes + name->basis_size, line, size);
     lines->items[place] = copy;

@@ -7,7 +7,7 @@
 #include "cmd/server/api/exposition.h"
 #include "cmd/server/api/stream.h"
 
-enum { TELL_MS = 60000 };
+constexpr int TELL_MS = 60000;
 
 static const char *const socket_words[SHARES] = {"own", "writers", "readers",
                                                  "api", "http",    "page"};

@@ -20,12 +20,10 @@ enum share_part {
     SHARE_PARTS
 };
 
-enum {
-    SHARE_BYTES_MAX = 64 << 20,
-    /* An answer or a line up to this size does not count: the number of connections limits these.
-     */
-    SHARE_BYTES_SMALL = 64 << 10,
-};
+constexpr int SHARE_BYTES_MAX = 64 << 20;
+/* An answer or a line up to this size does not count: the number of connections limits these.
+ */
+constexpr int SHARE_BYTES_SMALL = 64 << 10;
 
 struct share {
     bool is_served;

@@ -10,11 +10,10 @@
 #include "cmd/server/api/wait.h"
 #include "gossip/library/host.h"
 
-enum { FETCHING_MS = 2000 };
+constexpr int FETCHING_MS = 2000;
 
-static bool has_handed_over(const struct subject *subject, const struct api_wait *wait)
+static bool has_handed_over(const struct subject *subject, const struct api_wait *)
 {
-    (void)wait;
     return host_count_only_copies(subject->gossip) == 0 ||
            subject_count_peers(subject).by_reach[REACH_ALIVE] == 0;
 }
@@ -33,7 +32,7 @@ static void answer_stopping(const struct subject *subject, const struct api_wait
     if (wait->plain) {
         text_add(&response->body, "stopping\n");
     } else {
-        json_open(&response->body, NULL);
+        json_open(&response->body, nullptr);
         json_put_flag(&response->body, "stopping", true);
         json_put_number(&response->body, "only_copies", count);
         json_close(&response->body);
@@ -52,7 +51,7 @@ void api_handle_stop(struct api *api, const struct subject *subject,
 {
     static const struct api_condition handed_over = {
         .is_met = has_handed_over, .answer = answer_stopping, .end = stop};
-    struct api_response refusal = {0};
+    struct api_response refusal = {};
     struct api_wait *wait;
 
     if (host_store_files(subject->gossip, false) == STORE_FILES_STRANDED) {
@@ -61,8 +60,8 @@ void api_handle_stop(struct api *api, const struct subject *subject,
             "`gossip status` says what helps; to stop all the same, send the node SIGTERM");
         return;
     }
-    wait =
-        api->ends || has_handed_over(subject, NULL) ? NULL : api_wait_open(api, request, &refusal);
+    wait = api->ends || has_handed_over(subject, nullptr) ? nullptr
+                                                          : api_wait_open(api, request, &refusal);
     api_response_clear(&refusal);
     if (!wait) {
         answer_stopping(subject, &(struct api_wait){.plain = request->plain}, response);

@@ -9,10 +9,11 @@
 
 /* A stream of another user holds pruning back for so long after it was last read, and has so long
  * to catch up with the events of one moment. */
-enum { STALLED_MS = 60000, LATE_MS = 120000 };
+constexpr int STALLED_MS = 60000;
+constexpr int LATE_MS = 120000;
 
 /* A stream may keep the others of its socket waiting for so long after it was last read. */
-enum { UNREAD_MS = 10000 };
+constexpr int UNREAD_MS = 10000;
 
 static struct share *share_of(const struct api_stream *stream)
 {
@@ -50,7 +51,7 @@ struct gossip_floor api_floor(const struct api *api)
 {
     struct gossip_floor floor = {.size = sizeof(floor)};
 
-    return gossip_floor(api->options.gossip, &floor) < 0 ? (struct gossip_floor){0} : floor;
+    return gossip_floor(api->options.gossip, &floor) < 0 ? (struct gossip_floor){} : floor;
 }
 
 void *api_stream_open(struct api *api, const struct api_request *request,
@@ -60,7 +61,7 @@ void *api_stream_open(struct api *api, const struct api_request *request,
 
     if (!stream) {
         api_answer_failure(response, GOSSIP_ERR_NOMEM);
-        return NULL;
+        return nullptr;
     }
     *stream = (struct api_stream){.api = api,
                                   .plain = request->plain,

@@ -8,10 +8,10 @@
 
 /* Events or values to look at in one turn, a few milliseconds' work. Then other requests are
  * served. */
-enum { LOOK_AT_ONCE = 256 };
+constexpr int LOOK_AT_ONCE = 256;
 
 /* Proxies close a connection that is silent for a minute. */
-enum { HEARTBEAT_MS = 15000 };
+constexpr int HEARTBEAT_MS = 15000;
 
 struct api_stream_kind {
     size_t size; /* Of its struct. */

@@ -59,7 +59,7 @@ static int put_values(struct text *line, const char *field, const struct names *
             *newest = value.dot;
         if (!value.data)
             continue;
-        json_open_value(line, NULL, names, &value);
+        json_open_value(line, nullptr, names, &value);
         json_close(line);
     }
     json_close_list(line);
@@ -70,11 +70,11 @@ static int add_step(const struct undo_stream *undo, const struct undo_step *step
 {
     const struct names *names = undo->stream.names.names;
     const char *reason = verdicts[step->verdict].reason;
-    struct gossip_dot newest = {0};
-    struct text why = {0};
+    struct gossip_dot newest = {};
+    struct text why = {};
     int error = GOSSIP_OK;
 
-    json_open(line, NULL);
+    json_open(line, nullptr);
     json_put_string(line, "key", step->key);
     json_put_string(line, "action", verdicts[step->verdict].action);
     if (reason || step->same.seq > 0 || !undo->is_brief)
@@ -91,7 +91,7 @@ static int add_step(const struct undo_stream *undo, const struct undo_step *step
         json_put_text(line, "why", &why);
     }
     if (step->same.seq > 0) {
-        struct text same = {0};
+        struct text same = {};
 
         names_add_dot(names, step->same, &same);
         json_put_text(line, "same_as", &same);
@@ -140,9 +140,9 @@ static bool read_range(const struct subject *subject, const char *text,
                        struct undo_range *ret_range, struct api_response *response)
 {
     const char *dots = strstr(text + strcspn(text, ":"), ".."); /* A name may have dots too. */
-    struct gossip_dot first = {0};
-    struct gossip_dot last = {0};
-    struct text start = {0};
+    struct gossip_dot first = {};
+    struct gossip_dot last = {};
+    struct text start = {};
     bool is_read;
 
     if (dots && strchr(dots, ':') != strrchr(dots, ':'))

@@ -11,7 +11,7 @@
 struct gossip_values *api_open_values(struct api *api, const struct gossip_query *given,
                                       struct api_response *response)
 {
-    struct gossip_values *values = NULL;
+    struct gossip_values *values = nullptr;
     struct gossip_query query = *given;
     int error;
 
@@ -33,7 +33,7 @@ bool api_has_index(struct api *api, struct api_response *response)
 {
     const struct gossip_query all = {.size = sizeof(all), .key = "", .match = GOSSIP_MATCH_PREFIX};
     struct gossip_values *values = api_open_values(api, &all, response);
-    bool is_open = values != NULL;
+    bool is_open = values != nullptr;
 
     gossip_values_close(values);
     return is_open;
@@ -73,13 +73,13 @@ static void answer_json(const struct subject *subject, const char *key,
                         struct api_response *response)
 {
     bool only_newest = api_is_set(request, "newest");
-    struct gossip_event base = {0};
+    struct gossip_event base = {};
     size_t count = 0;
     int error =
         api_is_set(request, "base") ? ancestor_find(subject->gossip, key, &base) : GOSSIP_OK;
 
     if (error >= 0 || error == GOSSIP_ERR_PRUNED)
-        error = json_values(subject->names, key, values, only_newest, base.data ? &base : NULL,
+        error = json_values(subject->names, key, values, only_newest, base.data ? &base : nullptr,
                             error == GOSSIP_ERR_PRUNED, values_have_delete(values), &count,
                             &response->body);
     if (error < 0) {
@@ -122,7 +122,7 @@ static int next_get(struct api_stream *stream, struct text *ret_line)
 {
     struct gets *gets = (struct gets *)stream;
     struct gossip_query query = {.size = sizeof(query), .partial = true};
-    struct gossip_values *values = NULL;
+    struct gossip_values *values = nullptr;
     size_t count;
     int error;
 
@@ -135,7 +135,7 @@ static int next_get(struct api_stream *stream, struct text *ret_line)
     if (error >= 0)
         error = names_refresh(&stream->names, stream->api->options.gossip);
     if (error >= 0)
-        error = json_values(stream->names.names, query.key, values, false, NULL, false,
+        error = json_values(stream->names.names, query.key, values, false, nullptr, false,
                             values_have_delete(values), &count, ret_line);
     gossip_values_close(values);
     text_add_char(ret_line, '\n');
@@ -148,8 +148,8 @@ static void clear_gets(struct api_stream *stream)
     text_clear(&((struct gets *)stream)->keys);
 }
 
-void api_handle_values(struct api *api, const struct subject *subject,
-                       const struct api_request *request, struct api_response *response)
+void api_handle_values(struct api *api, const struct subject *, const struct api_request *request,
+                       struct api_response *response)
 {
     static const struct api_stream_kind kind = {sizeof(struct gets), .next = next_get,
                                                 .clear = clear_gets};
@@ -157,7 +157,6 @@ void api_handle_values(struct api *api, const struct subject *subject,
     struct batch_row *rows;
     size_t count = 0;
 
-    (void)subject;
     if (!gets)
         return;
     gets->stream.needs_from = UINT64_MAX;

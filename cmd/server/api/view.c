@@ -11,7 +11,7 @@
 #include "gossip/view.h"
 
 /* Without keys before it, "current" comes at most so often, and at least with each heartbeat. */
-enum { QUIET_MS = 1000 };
+constexpr int QUIET_MS = 1000;
 
 struct api_view {
     struct api_stream stream; /* Its due_ms says when to show the cursor. */
@@ -63,7 +63,7 @@ static void add_mark(const struct api_view *view, const struct gossip_change *ch
             plain_clock(view->stream.names.names, &view->clock, line);
         return;
     }
-    json_open(line, NULL);
+    json_open(line, nullptr);
     if (cursor)
         json_put_string(line, "current", cursor);
     else
@@ -113,7 +113,7 @@ static int add_key(struct api_view *view, const struct gossip_change *change, st
         error = view->stream.plain
                     ? add_plain_key(change, line)
                     : json_values(view->stream.names.names, change->key, change->values, false,
-                                  NULL, false, values_have_delete(change->values), &count, line);
+                                  nullptr, false, values_have_delete(change->values), &count, line);
     if (error >= 0 && !line->failed && shared_lines_are_wanted(view->stream.api) &&
         host_view_spot(view->view, &spot)) {
         struct line_name name = name_of(view, &spot);
@@ -283,8 +283,8 @@ void api_handle_view(struct api *api, const struct subject *subject,
     view->is_dump = api_is_set(request, "dump");
     view->shows_clock = api_is_set(request, "clock");
     view->stream.names.folding = FOLD_NONE; /* A client must find each author in the clock. */
-    error =
-        gossip_view_open(subject->gossip, query.key, after && *after ? after : NULL, &view->view);
+    error = gossip_view_open(subject->gossip, query.key, after && *after ? after : nullptr,
+                             &view->view);
     view->wants_complete = api_wants_complete(api, request);
     view->line_kind =
         api_is_set(request, "no_renewals") ? LINE_OF_VIEW_WITHOUT_RENEWALS : LINE_OF_VIEW;

@@ -12,12 +12,10 @@
 #include "gossip/base/splitmix.h"
 #include "gossip/library/host.h"
 
-enum {
-    DEFAULT_MS = 60000,
-    /* An error names at most so many missing nodes or authors. */
-    NAMED_MAX = 3,
-    STARTING_PERIODS = 3,
-};
+constexpr int DEFAULT_MS = 60000;
+/* An error names at most so many missing nodes or authors. */
+constexpr int NAMED_MAX = 3;
+constexpr int STARTING_PERIODS = 3;
 
 /* For names of events, in wait->body, of which some author was not known yet. They are read again
  * only when the node knows more authors. */
@@ -74,7 +72,7 @@ struct steps {
 
 static struct steps count_steps(const struct subject *subject, const struct api_wait *wait)
 {
-    struct steps steps = {0};
+    struct steps steps = {};
     struct gossip_peer peer;
 
     for (size_t i = 0; host_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++) {
@@ -154,7 +152,7 @@ static void answer_step(const struct subject *subject, const struct api_wait *wa
     size_t alive = count_steps(subject, wait).alive;
     struct text *body = &response->body;
     size_t index = 0;
-    const char *name = members_next(subject, is_left_out, NULL, &index);
+    const char *name = members_next(subject, is_left_out, nullptr, &index);
 
     if (wait->plain) {
         text_print(body, "%s with %zu node%s\n",
@@ -162,15 +160,15 @@ static void answer_step(const struct subject *subject, const struct api_wait *wa
                    alive == 1 ? "" : "s");
         if (name) {
             text_add(&response->notice, "this leaves out members that do not answer this node: ");
-            members_add_names(subject, is_left_out, NULL, &response->notice);
+            members_add_names(subject, is_left_out, nullptr, &response->notice);
         }
     } else {
-        json_open(body, NULL);
+        json_open(body, nullptr);
         json_put_number(body, wait->condition == &caught_up ? "caught_up" : "in_step", alive);
         if (name) {
             json_open_list(body, "without");
-            for (; name; name = members_next(subject, is_left_out, NULL, &index))
-                json_put_string(body, NULL, name);
+            for (; name; name = members_next(subject, is_left_out, nullptr, &index))
+                json_put_string(body, nullptr, name);
             json_close_list(body);
         }
         json_close(body);
@@ -183,7 +181,7 @@ static const struct api_condition step_reached = {
 
 static bool leaves_out_any(const struct subject *subject)
 {
-    return members_next(subject, is_left_out, NULL, &(size_t){0}) != NULL;
+    return members_next(subject, is_left_out, nullptr, &(size_t){}) != nullptr;
 }
 
 static bool are_all_in_step(const struct subject *subject, const struct api_wait *wait)
@@ -201,7 +199,7 @@ static void explain_all(const struct subject *subject, const struct api_wait *wa
     if (!leaves_out_any(subject))
         return;
     text_add(ret_text, "; members that do not answer this node: ");
-    members_add_names(subject, is_left_out, NULL, ret_text);
+    members_add_names(subject, is_left_out, nullptr, ret_text);
 }
 
 static const struct api_condition all_in_step = {
@@ -250,7 +248,7 @@ static void explain_clock(const struct subject *subject, const struct api_wait *
     for (uint32_t i = 0; subject_author(subject, i, &author); i++) {
         const struct token_entry *entry = token_find(token, author.id);
 
-        known += entry != NULL;
+        known += entry != nullptr;
         if (!entry || author_covers(&author, entry->seq) || named++ >= NAMED_MAX)
             continue;
         text_print(ret_text, "%s it has %" PRIu64 " events of %s and needs %" PRIu64,
@@ -282,7 +280,7 @@ static void answer_clock(const struct subject *subject, const struct api_wait *w
     else if (result < 0)
         api_answer_failure(response, result);
     else
-        api_answer_clock(subject, NULL, wait->plain, response);
+        api_answer_clock(subject, nullptr, wait->plain, response);
 }
 
 static const struct api_condition clock_reached = {
@@ -320,7 +318,7 @@ static void answer_late(const struct subject *subject, const struct api_wait *wa
                         struct api_response *response)
 {
     const char *hint = wait->condition->hint;
-    struct text explanation = {0};
+    struct text explanation = {};
 
     wait->condition->explain(subject, wait, &explanation);
     api_answer_explained(
@@ -351,7 +349,7 @@ static bool is_over(const struct subject *subject, const struct api_wait *wait, 
 bool api_wait_look(struct api *api, const struct api_wait *wait, bool is_late,
                    struct api_response *ret_response)
 {
-    struct api_response response = {0};
+    struct api_response response = {};
     struct subject subject = api_subject(api);
     int error = api_failure(api);
     bool done = error == GOSSIP_OK && is_over(&subject, wait, is_late);
@@ -374,7 +372,7 @@ bool api_wait_look(struct api *api, const struct api_wait *wait, bool is_late,
 
 void api_wait_give_up(struct api_response *ret_response)
 {
-    *ret_response = (struct api_response){0};
+    *ret_response = (struct api_response){};
     api_answer_error(ret_response, 503, EXIT_NO_NODE, "the node ends",
                      "start it again and wait then");
 }
@@ -404,8 +402,8 @@ static bool read_condition(const struct subject *subject, const struct api_reque
                            struct api_wait *wait, struct api_response *response)
 {
     const char *step = api_argument(request, "for");
-    struct text clock = {0};
-    struct text explanation = {0};
+    struct text clock = {};
+    struct text explanation = {};
     int error;
 
     if (api_is_set(request, "all") && (!step || strcmp(step, "in-step") != 0)) {
@@ -474,7 +472,7 @@ struct api_wait *api_wait_open(struct api *api, const struct api_request *reques
 
     if (!wait) {
         api_answer_failure(response, GOSSIP_ERR_NOMEM);
-        return NULL;
+        return nullptr;
     }
     wait->api = api;
     wait->plain = request->plain;
@@ -505,7 +503,7 @@ void api_handle_wait(struct api *api, const struct subject *subject,
     /* Once the node has left, `gossip leave` must come to its end. */
     bool has_room = (request->is_verb && host_departure(subject->gossip).seq > 0) ||
                     api_has_room(api, request, WATCHER_WAIT, response);
-    struct api_wait *wait = has_room ? api_wait_open(api, request, response) : NULL;
+    struct api_wait *wait = has_room ? api_wait_open(api, request, response) : nullptr;
     uint32_t timeout_ms = (uint32_t)api_number(request, "timeout_ms", DEFAULT_MS);
 
     if (wait && read_condition(subject, request, wait, response))

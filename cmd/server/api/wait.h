@@ -9,7 +9,7 @@
 #include "cmd/args/token.h"
 #include "cmd/server/api/api.h"
 
-enum { API_WAIT_LAST_MS = 24 * 3600 * 1000 };
+constexpr int API_WAIT_LAST_MS = 24 * 3600 * 1000;
 
 struct api_condition {
     /* Runs in every turn of the node, with a subject that has no names. */

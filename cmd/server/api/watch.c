@@ -19,13 +19,13 @@
 
 /* A notice is an HTTP header, so it must be short. Past this size it only
  * says that there is more. */
-enum { NOTICE_MAX = 400 };
+constexpr int NOTICE_MAX = 400;
 
 /* Events of other keys wake a watch that says "passed" at most so often. */
-enum { PASSED_PAUSE_MS = 100 };
+constexpr int PASSED_PAUSE_MS = 100;
 
 /* With more than about 300 authors, the basis does not fit, and watches share no lines. */
-enum { BASIS_MAX = 2048 };
+constexpr int BASIS_MAX = 2048;
 
 struct api_watch {
     struct api_stream stream;
@@ -134,8 +134,8 @@ static int apply_dot(struct api_watch *watch, const struct subject *subject, str
 static bool place(struct api_watch *watch, const struct subject *subject, const char *after,
                   struct api_response *response, struct text *ret_notice)
 {
-    struct text explanation = {0};
-    struct token token = {0};
+    struct text explanation = {};
+    struct token token = {};
     struct gossip_dot dot;
     int error;
 
@@ -198,7 +198,7 @@ static int find_start(struct api_watch *watch, const struct subject *subject,
 static int add_line(struct api_watch *watch, const struct gossip_event *event, const char *key,
                     struct text *ret_line)
 {
-    char *cursor = NULL;
+    char *cursor = nullptr;
     int error = names_refresh(&watch->stream.names, watch->stream.api->options.gossip);
 
     if (error < 0)
@@ -215,7 +215,7 @@ static int add_line(struct api_watch *watch, const struct gossip_event *event, c
     } else {
         struct shown_sender from =
             watch->senders ? subject_sender(watch->stream.api->options.gossip, event->delivery)
-                           : (struct shown_sender){0};
+                           : (struct shown_sender){};
 
         reader_identify(watch->reader);
         json_watched(watch->stream.names.names, event, host_reader_notes(watch->reader), cursor,
@@ -282,7 +282,7 @@ static int add_mark(struct api_watch *watch, struct text *ret_line)
 {
     if (watch->has_passed)
         return add_passed(watch, ret_line);
-    json_open(ret_line, NULL);
+    json_open(ret_line, nullptr);
     json_put_flag(ret_line, "current", true);
     json_close(ret_line);
     text_add(ret_line, "\n");
@@ -382,7 +382,7 @@ static int next_event(struct api_stream *stream, struct text *ret_line)
         return watch->has_passed ? add_passed(watch, ret_line) : 0;
     for (; watch->looked < LOOK_AT_ONCE; watch->looked++) {
         const char *key = host_reader_notes(watch->reader)->key;
-        struct line_name name = {.basis = NULL};
+        struct line_name name = {.basis = nullptr};
         int found = skip(watch);
 
         stream->needs_from = host_reader_unread(watch->reader);
@@ -415,7 +415,7 @@ static int next_event(struct api_stream *stream, struct text *ret_line)
             (watch->only_keyed &&
              (!*key || strncmp(key, watch->prefix, strlen(watch->prefix)) != 0)))
             continue;
-        found = add_line(watch, &event, *key ? key : NULL, ret_line);
+        found = add_line(watch, &event, *key ? key : nullptr, ret_line);
         if (found > 0 && name.basis && !ret_line->failed)
             shared_lines_add(stream, &name, ret_line->data + start, ret_line->size - start);
         return count_line(watch, found);
@@ -434,8 +434,8 @@ void api_handle_watch(struct api *api, const struct subject *subject,
 {
     static const struct api_stream_kind kind = {
         sizeof(struct api_watch), next_event, clear, is_ready, has_missed_change, overtake};
-    struct text notice = {0};
-    struct text after = {0};
+    struct text notice = {};
+    struct text after = {};
     struct api_watch *watch;
     const char *prefix;
     int error;
@@ -450,7 +450,7 @@ void api_handle_watch(struct api *api, const struct subject *subject,
     watch->revision = values_revision(subject->gossip);
     watch->left = api_number(request, "count", UINT64_MAX);
     watch->mark = api_is_set(request, "current") ? gossip_last_delivery(subject->gossip) + 1 : 0;
-    watch->only_keyed = prefix != NULL;
+    watch->only_keyed = prefix != nullptr;
     watch->is_strict = api_argument(request, "strict")
                            ? api_is_set(request, "strict")
                            : after.size > 0 && strcmp(after.data, "now") != 0;

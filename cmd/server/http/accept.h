@@ -4,8 +4,6 @@
 #ifndef CMD_API_ACCEPT_H
 #define CMD_API_ACCEPT_H
 
-#include <stdbool.h>
-
 /* The most exact range that has matched a type: 1 for all types, 2 for a kind, 3 by name. */
 struct accept_match {
     int exactness;

@@ -14,20 +14,18 @@
 #include "cmd/server/http/hangups.h"
 #include "gossip/base/least.h"
 
-enum {
-    /* MHD_USE_NO_THREAD_SAFETY. Without it, version 1.0 counts a new connection only at its next
+/* MHD_USE_NO_THREAD_SAFETY. Without it, version 1.0 counts a new connection only at its next
        run. */
-    ONE_THREAD = 1 << 19,
-    STREAM_BLOCK = 16384,
-    /* The library takes so much of a connection's memory for each argument of a query. */
-    ARGUMENT_MEMORY = 64,
-    HEADERS_MEMORY = 512, /* What the few headers of a plain client take. */
-    FEW_ARGUMENTS = 32,
-};
+constexpr int ONE_THREAD = 1 << 19;
+constexpr int STREAM_BLOCK = 16384;
+/* The library takes so much of a connection's memory for each argument of a query. */
+constexpr int ARGUMENT_MEMORY = 64;
+constexpr int HEADERS_MEMORY = 512; /* What the few headers of a plain client take. */
+constexpr int FEW_ARGUMENTS = 32;
 
-_Static_assert(CONNECTION_STREAM_ENDS == MHD_CONTENT_READER_END_OF_STREAM &&
-                   CONNECTION_STREAM_BREAKS == MHD_CONTENT_READER_END_WITH_ERROR,
-               "the library gets what a stream returns");
+static_assert(CONNECTION_STREAM_ENDS == MHD_CONTENT_READER_END_OF_STREAM &&
+                  CONNECTION_STREAM_BREAKS == MHD_CONTENT_READER_END_WITH_ERROR,
+              "the library gets what a stream returns");
 
 /* Without memory it returns NULL, and the connection ends. */
 static struct connection *begin(struct connections *connections, struct MHD_Connection *handle)
@@ -38,7 +36,7 @@ static struct connection *begin(struct connections *connections, struct MHD_Conn
 
     if (!connection) {
         shutdown(descriptor, SHUT_RDWR);
-        return NULL;
+        return nullptr;
     }
     *connection = (struct connection){.handle = handle,
                                       .descriptor = descriptor,
@@ -85,18 +83,18 @@ static void *check_query(void *context, const char *target, struct MHD_Connectio
     struct connection *connection;
     size_t count = 0;
 
-    for (const char *at = target; at && (at = strchr(at, '&')) != NULL; at++)
+    for (const char *at = target; at && (at = strchr(at, '&')) != nullptr; at++)
         count++;
     if (count < FEW_ARGUMENTS ||
         strlen(target) + count * ARGUMENT_MEMORY + HEADERS_MEMORY <= connections->memory)
-        return NULL;
+        return nullptr;
     connection =
         MHD_get_connection_info(handle, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
     if (connection) {
         (void)send(connection->descriptor, answer, sizeof(answer) - 1, MSG_NOSIGNAL);
         connection_drop(connection);
     }
-    return NULL;
+    return nullptr;
 }
 
 static enum MHD_Result receive(void *context, struct MHD_Connection *handle, const char *path,
@@ -117,15 +115,14 @@ static enum MHD_Result receive(void *context, struct MHD_Connection *handle, con
                : MHD_NO;
 }
 
-static void complete(void *context, struct MHD_Connection *handle, void **request,
+static void complete(void *context, struct MHD_Connection *, void **request,
                      enum MHD_RequestTerminationCode code)
 {
     const struct connections *connections = context;
 
-    (void)handle;
     if (*request)
         connections->handlers->complete(*request, code == MHD_REQUEST_TERMINATED_COMPLETED_OK);
-    *request = NULL;
+    *request = nullptr;
 }
 
 /* Whether a log line of libmicrohttpd says that a client has closed its connection. That is normal
@@ -169,8 +166,8 @@ int connections_open(struct connections *connections)
                      (connections->log ? MHD_USE_ERROR_LOG : 0);
 
     connections->daemon = MHD_start_daemon(
-        flags, 0, NULL, NULL, receive, connections, MHD_OPTION_EXTERNAL_LOGGER,
-        connections->log ? log_daemon : NULL, connections->log, MHD_OPTION_NOTIFY_CONNECTION,
+        flags, 0, nullptr, nullptr, receive, connections, MHD_OPTION_EXTERNAL_LOGGER,
+        connections->log ? log_daemon : nullptr, connections->log, MHD_OPTION_NOTIFY_CONNECTION,
         notice, connections, MHD_OPTION_NOTIFY_COMPLETED, complete, connections,
         MHD_OPTION_URI_LOG_CALLBACK, check_query, connections, MHD_OPTION_CONNECTION_LIMIT,
         rules->places + rules->extra + connections->lent_max, MHD_OPTION_CONNECTION_TIMEOUT,
@@ -261,7 +258,7 @@ const char *connection_header(const struct connection *connection, const char *n
 bool connection_has_argument(const struct connection *connection, const char *name)
 {
     return MHD_lookup_connection_value_n(connection->handle, MHD_GET_ARGUMENT_KIND, name,
-                                         strlen(name), NULL, NULL) == MHD_YES;
+                                         strlen(name), nullptr, nullptr) == MHD_YES;
 }
 
 struct header_visit {
@@ -270,12 +267,11 @@ struct header_visit {
     void *context;
 };
 
-static enum MHD_Result visit_header(void *context, enum MHD_ValueKind kind, const char *name,
+static enum MHD_Result visit_header(void *context, enum MHD_ValueKind, const char *name,
                                     const char *value)
 {
     const struct header_visit *visit = context;
 
-    (void)kind;
     if (value && strcasecmp(name, visit->name) == 0)
         visit->visit(visit->context, value);
     return MHD_YES;
@@ -288,12 +284,11 @@ void connection_visit_header(const struct connection *connection, const char *na
                               &(struct header_visit){name, visit, context});
 }
 
-static enum MHD_Result add_argument(void *context, enum MHD_ValueKind kind, const char *name,
+static enum MHD_Result add_argument(void *context, enum MHD_ValueKind, const char *name,
                                     size_t name_size, const char *value, size_t size)
 {
     struct api_argument **next = context;
 
-    (void)kind;
     if (name_size > 0 || size > 0) /* Not the nothing between two &. */
         *(*next)++ = (struct api_argument){strlen(name) == name_size ? name : "%00", value, size};
     return MHD_YES;
@@ -301,12 +296,13 @@ static enum MHD_Result add_argument(void *context, enum MHD_ValueKind kind, cons
 
 struct api_argument *connection_arguments(const struct connection *connection, size_t *ret_count)
 {
-    int count = MHD_get_connection_values(connection->handle, MHD_GET_ARGUMENT_KIND, NULL, NULL);
+    int count =
+        MHD_get_connection_values(connection->handle, MHD_GET_ARGUMENT_KIND, nullptr, nullptr);
     struct api_argument *arguments = malloc((size_t)(count > 0 ? count : 1) * sizeof(*arguments));
     struct api_argument *next = arguments;
 
     if (!arguments)
-        return NULL;
+        return nullptr;
     MHD_get_connection_values_n(connection->handle, MHD_GET_ARGUMENT_KIND, add_argument, &next);
     *ret_count = (size_t)(next - arguments);
     return arguments;

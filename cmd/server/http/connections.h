@@ -99,7 +99,8 @@ struct api_argument *connection_arguments(const struct connection *connection, s
 bool connection_has_argument(const struct connection *connection, const char *name);
 
 /* What a stream's read may return beside a number of bytes. After 0 it is asked again. */
-enum { CONNECTION_STREAM_ENDS = -1, CONNECTION_STREAM_BREAKS = -2 };
+constexpr int CONNECTION_STREAM_ENDS = -1;
+constexpr int CONNECTION_STREAM_BREAKS = -2;
 
 struct answer_header {
     const char *name;

@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 /* Room for the events of `also` and the listener, and for one hangup. */
-enum { AT_ONCE = 3 };
+constexpr int AT_ONCE = 3;
 
 static char listener_mark;
 
@@ -18,7 +18,7 @@ bool hangups_listen(int hangups, int listener)
 
 int hangups_open(int also, int listener)
 {
-    struct epoll_event event = {.events = EPOLLIN, .data = {.ptr = NULL}};
+    struct epoll_event event = {.events = EPOLLIN, .data = {.ptr = nullptr}};
     int hangups = epoll_create1(EPOLL_CLOEXEC);
 
     if (hangups >= 0 && (epoll_ctl(hangups, EPOLL_CTL_ADD, also, &event) < 0 ||
@@ -39,14 +39,14 @@ bool hangups_add(int hangups, int descriptor, bool is_tcp, void *owner)
 
 void hangups_remove(int hangups, int descriptor)
 {
-    epoll_ctl(hangups, EPOLL_CTL_DEL, descriptor, NULL);
+    epoll_ctl(hangups, EPOLL_CTL_DEL, descriptor, nullptr);
 }
 
 void *hangups_next(int hangups, bool *has_queue)
 {
     struct epoll_event events[AT_ONCE];
     int count = epoll_wait(hangups, events, AT_ONCE, 0);
-    void *owner = NULL;
+    void *owner = nullptr;
 
     for (int i = 0; i < count; i++)
         if (events[i].data.ptr == &listener_mark)

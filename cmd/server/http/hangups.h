@@ -4,8 +4,6 @@
 #ifndef CMD_HANGUPS_H
 #define CMD_HANGUPS_H
 
-#include <stdbool.h>
-
 /* Returns a descriptor that is readable after a hangup, after a client has come to listener, or
  * when `also` is readable. -1: failed, see errno. */
 int hangups_open(int also, int listener);

@@ -14,19 +14,17 @@
 #include "cmd/server/node/process.h"
 #include "gossip/base/least.h"
 
-enum {
-    /* We close a connection that is silent for so long. Streams have no such limit, since
-     * a reader may be slow. */
-    IDLE_SECONDS = 30,
-    RUNS_MAX = 8, /* Of libmicrohttpd, before the node commits. */
-    /* For the request line and headers. libmicrohttpd clears all of it after each request, which
-     * is a twentieth of the cost of a get. A long cursor or context can stand in the body. */
-    HEAD_MEMORY = 32768,
-    /* TCP asks after so long whether the machine of a silent client is still there. */
-    KEEPALIVE_SECONDS = 30,
-    /* For the store, the usual places, writes that wait, and the first watchers of each socket. */
-    UNWATCHED_DESCRIPTORS = 2560,
-};
+/* We close a connection that is silent for so long. Streams have no such limit, since
+ * a reader may be slow. */
+constexpr int IDLE_SECONDS = 30;
+constexpr int RUNS_MAX = 8; /* Of libmicrohttpd, before the node commits. */
+/* For the request line and headers. libmicrohttpd clears all of it after each request, which
+ * is a twentieth of the cost of a get. A long cursor or context can stand in the body. */
+constexpr int HEAD_MEMORY = 32768;
+/* TCP asks after so long whether the machine of a silent client is still there. */
+constexpr int KEEPALIVE_SECONDS = 30;
+/* For the store, the usual places, writes that wait, and the first watchers of each socket. */
+constexpr int UNWATCHED_DESCRIPTORS = 2560;
 
 static bool is_probe(const char *head)
 {
@@ -88,7 +86,7 @@ static const char *find_condition(struct connection *connection)
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
         if (connection_header(connection, names[i]))
             return names[i];
-    return NULL;
+    return nullptr;
 }
 
 static bool has_other(struct connection *connection, const char *header, const char *usual)
@@ -126,15 +124,15 @@ static bool send_with_headers(struct exchange *exchange, struct answer answer)
     const struct answer_header headers[] = {
         {"Content-Type", from->type},
         {"Gossip-Exit", code},
-        {"Gossip-Error", from->error < 0 ? error : NULL},
+        {"Gossip-Error", from->error < 0 ? error : nullptr},
         /* nginx would hold lines back until its buffer is full. */
-        {"X-Accel-Buffering", exchange->streamed ? "no" : NULL},
-        {"Cache-Control", exchange->streamed ? "no-store, no-transform" : NULL},
-        {"WWW-Authenticate", from->status == 401 ? bearer_challenge(exchange) : NULL},
-        {"Connection", ends_connection(exchange) ? "close" : NULL},
-        {"Gossip-Notice", from->notice.size > 0 ? from->notice.data : NULL},
+        {"X-Accel-Buffering", exchange->streamed ? "no" : nullptr},
+        {"Cache-Control", exchange->streamed ? "no-store, no-transform" : nullptr},
+        {"WWW-Authenticate", from->status == 401 ? bearer_challenge(exchange) : nullptr},
+        {"Connection", ends_connection(exchange) ? "close" : nullptr},
+        {"Gossip-Notice", from->notice.size > 0 ? from->notice.data : nullptr},
         {"Gossip-Complete", from->complete},
-        {"Allow", *from->allow ? from->allow : NULL},
+        {"Allow", *from->allow ? from->allow : nullptr},
     };
 
     if (from->exit_code != EXIT_OK)
@@ -392,7 +390,7 @@ static void let_go(struct http *http)
     struct connection *connection;
 
     while ((connection = hangups_next(http->connections.hangups,
-                                      &http->connections.lobby.has_queue)) != NULL)
+                                      &http->connections.lobby.has_queue)) != nullptr)
         if (!streams_let_go(http, connection))
             waiting_give_up(http, connection);
 }
@@ -401,7 +399,7 @@ void http_give_up(struct http *http)
 {
     saving_end(http);
     lobby_close(&http->connections.lobby);
-    waiting_give_up(http, NULL);
+    waiting_give_up(http, nullptr);
     api_end_streams(http->api);
     streams_wake(http, true);
 }

@@ -9,14 +9,14 @@
 #include "cmd/server/http/lobby.h"
 #include "cmd/server/node/log.h"
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 struct http;
 
 /* So many descriptors are enough for the store, and for all shares of all sockets and ports. With
  * the second number, the sockets have to share those for watchers. */
-enum { HTTP_DESCRIPTORS_WANTED = 8192, HTTP_DESCRIPTORS = 4096 };
+constexpr int HTTP_DESCRIPTORS_WANTED = 8192;
+constexpr int HTTP_DESCRIPTORS = 4096;
 
 /* Serves api on listener, a listening socket. The caller closes listener. All three must live as
  * long as the http. For writers and readers, the socket's mode alone says who may ask. A bearer

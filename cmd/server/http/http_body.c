@@ -9,12 +9,10 @@
 #include "cmd/server/api/tokens.h"
 #include "gossip/base/crypto.h"
 
-enum {
-    /* A body that is too large is read up to here: a client that is still writing may not look at
-     * the answer. */
-    DRAINED_MAX = 16 * API_BODY_MAX,
-    ANONYMOUS_BODY_MAX = 65536, /* We read so much of a request that lacks its token. */
-};
+/* A body that is too large is read up to here: a client that is still writing may not look at
+ * the answer. */
+constexpr int DRAINED_MAX = 16 * API_BODY_MAX;
+constexpr int ANONYMOUS_BODY_MAX = 65536; /* We read so much of a request that lacks its token. */
 
 static void refuse_body(struct api_response *response)
 {
@@ -32,12 +30,12 @@ bool body_is_refused(struct exchange *exchange)
     /* During a save, a stranger gets here only if it has sent all and closed its half. */
     if (bearer_lacks_token(exchange) && !exchange->caller->is_unjudged &&
         (waits || connection_header(exchange->connection, "Transfer-Encoding") ||
-         (length && strtoull(length, NULL, 10) > ANONYMOUS_BODY_MAX)))
+         (length && strtoull(length, nullptr, 10) > ANONYMOUS_BODY_MAX)))
         bearer_refuse(exchange);
     else if (waits && strcasecmp(expect, "100-continue") != 0)
         api_answer_error(&exchange->response, 417, EXIT_USAGE,
                          "the header Expect is not 100-continue", "leave it out");
-    else if (length && strtoull(length, NULL, 10) > (waits ? API_BODY_MAX : DRAINED_MAX))
+    else if (length && strtoull(length, nullptr, 10) > (waits ? API_BODY_MAX : DRAINED_MAX))
         refuse_body(&exchange->response);
     else
         return false;
@@ -48,7 +46,7 @@ bool body_is_refused(struct exchange *exchange)
 static void cut_body(struct exchange *exchange)
 {
     struct api_response *response = &exchange->response;
-    struct text text = {0};
+    struct text text = {};
 
     refuse_body(response);
     text_print(&text,
@@ -66,7 +64,7 @@ void body_forget(struct exchange *exchange)
     if (exchange->body)
         gossip_wipe(exchange->body, exchange->size); /* The body may contain the cluster's key. */
     free(exchange->body);
-    exchange->body = NULL;
+    exchange->body = nullptr;
     if (exchange->response.stream)
         return; /* A batch get holds its keys until it is read. */
     http_share(exchange->http)->bytes -= exchange->held_body;
@@ -103,7 +101,7 @@ static bool find_room(struct exchange *exchange, const struct request_part *part
     may = exchange->held_body > 0 || may_send(exchange, part, &refusal);
     api_response_clear(&refusal);
     length = connection_header(exchange->connection, "Content-Length");
-    total = most(total, least(length ? strtoull(length, NULL, 10) : 0, API_BODY_MAX));
+    total = most(total, least(length ? strtoull(length, nullptr, 10) : 0, API_BODY_MAX));
     if (!may || share->bytes - exchange->held_body + total >= room)
         return false;
     share->bytes += total - exchange->held_body;
@@ -131,7 +129,7 @@ static void keep(struct exchange *exchange, const char *data, size_t size)
 {
     size_t total = exchange->size + size;
     bool is_kept = total <= API_BODY_MAX && !exchange->failed && !exchange->is_unkept;
-    uint8_t *body = is_kept ? realloc(exchange->body, total) : NULL;
+    uint8_t *body = is_kept ? realloc(exchange->body, total) : nullptr;
 
     if (!body)
         body_forget(exchange);

@@ -11,7 +11,7 @@
 #include "cmd/base/now.h"
 #include "cmd/server/api/tokens.h"
 
-enum { RUNS_MAX = 8 };
+constexpr int RUNS_MAX = 8;
 
 /* The common ancestor of base=1 is sought among all events, also the unsaved ones. */
 static bool may_pass(const struct connection *connection, const struct request_part *part)

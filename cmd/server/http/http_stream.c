@@ -7,7 +7,7 @@
 #include "gossip/base/least.h"
 
 /* The rest of a connection's buffer stays untouched, so a thousand followers need little memory. */
-static constexpr size_t PART_MAX = 16384;
+constexpr size_t PART_MAX = 16384;
 
 /* A stream being sent. */
 struct reading {
@@ -38,7 +38,7 @@ static void take_out(struct reading *reading)
     *link = reading->next;
     if (reading->list == &reading->http->idle)
         hangups_remove(reading->http->connections.hangups, reading->connection->descriptor);
-    reading->list = NULL;
+    reading->list = nullptr;
 }
 
 static void go_on(struct reading *reading)
@@ -48,13 +48,12 @@ static void go_on(struct reading *reading)
     connection_resume(reading->connection);
 }
 
-static ssize_t read_stream(void *context, uint64_t position, char *buffer, size_t capacity)
+static ssize_t read_stream(void *context, uint64_t, char *buffer, size_t capacity)
 {
     struct reading *reading = context;
     struct http *http = reading->http;
     int count;
 
-    (void)position;
     if (reading->gone)
         return CONNECTION_STREAM_ENDS; /* Not an error: libmicrohttpd would log it. */
     count = http->is_saving ? API_STREAM_AGAIN
@@ -107,7 +106,7 @@ bool streams_begin(struct exchange *exchange, struct answer *answer)
     *reading = (struct reading){.http = exchange->http,
                                 .connection = exchange->connection,
                                 .stream = exchange->response.stream};
-    exchange->response.stream = NULL;
+    exchange->response.stream = nullptr;
     exchange->streamed = true;
     connection_set_idle_seconds(exchange->connection, 0);
     answer->read = read_stream;

@@ -12,19 +12,17 @@
 #include "cmd/server/http/hangups.h"
 #include "gossip/base/least.h"
 
-enum {
-    GUESTS_MAX = 16,
-    /* A connection serves one request. We close it after this time even if it is active: otherwise
-     * a client that sends a byte now and then could keep others out. */
-    GUEST_MS = 10000,
-    CROWDED_MS = 1000,   /* The limit while all places are taken. */
-    GUEST_MEMORY = 8192, /* For the request line and headers. Longer ones are refused. */
-    /* Browsers send the cookies of all programs on localhost. */
-    PAGE_GUEST_MEMORY = 65536,
-};
+constexpr int GUESTS_MAX = 16;
+/* A connection serves one request. We close it after this time even if it is active: otherwise
+ * a client that sends a byte now and then could keep others out. */
+constexpr int GUEST_MS = 10000;
+constexpr int CROWDED_MS = 1000;   /* The limit while all places are taken. */
+constexpr int GUEST_MEMORY = 8192; /* For the request line and headers. Longer ones are refused. */
+/* Browsers send the cookies of all programs on localhost. */
+constexpr int PAGE_GUEST_MEMORY = 65536;
 
 /* A probe has about a second, and every whole request here is as urgent. */
-static const struct lobby_rules rules = {GUESTS_MAX, 4, 100, NULL};
+static const struct lobby_rules rules = {GUESTS_MAX, 4, 100, nullptr};
 
 /* The page may load its own files and ask its own node. No other site may embed or read it. */
 static const struct answer_header page_headers[] = {
@@ -38,7 +36,7 @@ static const struct answer_header page_headers[] = {
     {"Cache-Control", "no-store"},
 };
 
-enum { PAGE_HEADERS = sizeof(page_headers) / sizeof(page_headers[0]) };
+constexpr int PAGE_HEADERS = sizeof(page_headers) / sizeof(page_headers[0]);
 
 struct http_tcp {
     struct connections connections;
@@ -95,7 +93,7 @@ static void close_stream(void *stream)
 static bool send_response(const struct http_tcp *http, struct connection *connection,
                           struct api_response *from, const char *cookie)
 {
-    enum { OWN_HEADERS = 7 };
+    constexpr int OWN_HEADERS = 7;
     struct api_stream *stream = from->stream;
     char code[12];
     struct answer_header headers[OWN_HEADERS + PAGE_HEADERS] = {
@@ -106,7 +104,7 @@ static bool send_response(const struct http_tcp *http, struct connection *connec
         {"Set-Cookie", *cookie ? cookie : nullptr},
         /* It is relative, since a proxy may serve the page under a path. */
         {"Location", *cookie ? "./" : nullptr},
-        {"Allow", *from->allow ? from->allow : NULL}};
+        {"Allow", *from->allow ? from->allow : nullptr}};
 
     snprintf(code, sizeof(code), "%d", (int)from->exit_code);
     if (http->page_hosts)
@@ -120,7 +118,7 @@ static bool send_response(const struct http_tcp *http, struct connection *connec
 
 /* Answers as soon as the headers are complete. Never reads a body. */
 static bool receive(void *context, struct connection *connection, const struct request_part *head,
-                    void **state)
+                    void **)
 {
     struct http_tcp *http = context;
     size_t count = 0;
@@ -131,10 +129,9 @@ static bool receive(void *context, struct connection *connection, const struct r
                                   .argument_count = count,
                                   .cookies = connection_header(connection, "Cookie")};
     char cookie[API_COOKIE_SIZE] = "";
-    struct api_response response = {0};
+    struct api_response response = {};
     bool result;
 
-    (void)state;
     if (!arguments)
         return false;
     if (!is_for_us(http, connection, head))
@@ -159,11 +156,10 @@ static uint64_t guest_deadline(const struct http_tcp *http, const struct connect
            (connections_count(&http->connections) < GUESTS_MAX ? GUEST_MS : CROWDED_MS);
 }
 
-static void end_guest(void *context, struct connection *guest)
+static void end_guest(void *context, struct connection *)
 {
     struct http_tcp *http = context;
 
-    (void)guest;
     http->has_room = true;
 }
 

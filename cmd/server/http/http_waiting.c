@@ -7,12 +7,10 @@
 #include "gossip/base/least.h"
 #include "gossip/library/host.h"
 
-enum {
-    /* A publication that waits for longer, as for other members, ends when its client goes. */
-    UNWATCHED_MS = 100,
-    /* A condition that has no place in the share of waiting writes gives way after so long. */
-    SURPLUS_MS = 1000,
-};
+/* A publication that waits for longer, as for other members, ends when its client goes. */
+constexpr int UNWATCHED_MS = 100;
+/* A condition that has no place in the share of waiting writes gives way after so long. */
+constexpr int SURPLUS_MS = 1000;
 
 /* Whether it waits for something else than the results of writes. */
 static bool awaits_state(const struct exchange *exchange)

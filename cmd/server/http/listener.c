@@ -23,7 +23,7 @@ int listener_check(const struct directory *directory)
 /* The directory's group, and no other user. */
 static struct owner group_of(const struct directory *directory)
 {
-    struct stat status = {0};
+    struct stat status = {};
     bool is_known = fstat(directory->descriptor, &status) == 0;
 
     return (struct owner){.is_known = is_known, .user = (uid_t)-1, .group = status.st_gid};

@@ -7,13 +7,11 @@
 
 #include "cmd/base/now.h"
 
-enum {
-    /* A newcomer has at least so long to send its request. We look for it as often, but seldom once
-     * all have waited for long. */
-    LOOK_MS = 10,
-    SLOW_LOOK_MS = 1000,
-    HEAD_MAX = 4096,
-};
+/* A newcomer has at least so long to send its request. We look for it as often, but seldom once
+ * all have waited for long. */
+constexpr int LOOK_MS = 10;
+constexpr int SLOW_LOOK_MS = 1000;
+constexpr int HEAD_MAX = 4096;
 
 static int take_out(struct lobby *lobby, size_t index)
 {
@@ -63,7 +61,7 @@ static void turn_away(int descriptor)
 
 static void take_in(struct lobby *lobby, bool is_full, uint64_t now)
 {
-    int descriptor = accept4(lobby->listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    int descriptor = accept4(lobby->listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
 
     if (descriptor < 0) {
         lobby->has_queue = lobby->is_paused = errno != EAGAIN;

@@ -8,7 +8,7 @@
 
 #include "cmd/server/api/shares.h"
 
-enum { LOBBY_MAX = 16 };
+constexpr int LOBBY_MAX = 16;
 
 struct lobby_rules {
     unsigned places;

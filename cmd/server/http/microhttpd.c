@@ -57,8 +57,8 @@
 /* clang-format on */
 
 static struct {
-    __typeof__(MHD_start_daemon_va) *start_daemon_va;
-    __typeof__(MHD_set_connection_option) *set_connection_option;
+    typeof(MHD_start_daemon_va) *start_daemon_va;
+    typeof(MHD_set_connection_option) *set_connection_option;
     CALLS(FIELD)
 } calls;
 
@@ -91,7 +91,7 @@ const char *microhttpd_load(void)
     static pthread_once_t once = PTHREAD_ONCE_INIT;
 
     pthread_once(&once, load);
-    return *failure ? failure : NULL;
+    return *failure ? failure : nullptr;
 }
 
 CALLS(PASS)
@@ -100,7 +100,7 @@ CALLS(PASS)
 struct MHD_Daemon *MHD_start_daemon(unsigned flags, uint16_t port, MHD_AcceptPolicyCallback apc,
                                     void *apc_cls, MHD_AccessHandlerCallback dh, void *dh_cls, ...)
 {
-    struct MHD_Daemon *daemon = NULL;
+    struct MHD_Daemon *daemon = nullptr;
     va_list options;
 
     va_start(options, dh_cls);

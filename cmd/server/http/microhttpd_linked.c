@@ -5,5 +5,5 @@
 
 const char *microhttpd_load(void)
 {
-    return NULL;
+    return nullptr;
 }

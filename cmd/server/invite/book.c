@@ -15,7 +15,8 @@
 
 #define TITLE "gossip-invitations 1"
 
-enum { LINE_SIZE = 256, CLOCK_BEHIND_MS = 3600 * 1000 };
+constexpr int LINE_SIZE = 256;
+constexpr int CLOCK_BEHIND_MS = 3600 * 1000;
 
 /* A line has: secret, state, uses, used, rights, made_ms, until_ms, perhaps guest, and perhaps =
  * with the prefix in hex. */
@@ -42,7 +43,7 @@ static bool read_limit(char *line, struct write_limit *limit)
     size_t size = at ? strlen(at + 2) / 2 : 0;
     char text[NAME_AND_PREFIX_MAX] = "";
 
-    *limit = (struct write_limit){.is_set = at != NULL};
+    *limit = (struct write_limit){.is_set = at != nullptr};
     if (at)
         *at = '\0';
     return size == 0 || (size < sizeof(text) && hex_read(at + 2, size, (uint8_t *)text) &&
@@ -96,7 +97,7 @@ static bool read_lines(struct typed *typed, struct invite_book *book)
 int book_read(const struct directory *directory, struct invite_book *ret_book)
 {
     struct file_path path = directory_path(directory, DIRECTORY_INVITATIONS);
-    struct text text = {0};
+    struct text text = {};
     struct typed typed;
     bool has_file =
         file_access(directory->descriptor, DIRECTORY_INVITATIONS, F_OK) == 0 || errno != ENOENT;
@@ -119,7 +120,7 @@ int book_read(const struct directory *directory, struct invite_book *ret_book)
 
 [[nodiscard]] static bool save(struct invite_book *book)
 {
-    struct text text = {0};
+    struct text text = {};
     char line[LINE_SIZE];
     bool is_saved;
 
@@ -142,7 +143,7 @@ struct invitation *book_find(struct invite_book *book, const uint8_t id[INVITE_I
         if (memcmp(book->items[i].id, id, INVITE_ID_SIZE) == 0)
             return &book->items[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 bool book_add(struct invite_book *book, const struct invitation *invitation)

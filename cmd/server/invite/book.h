@@ -8,9 +8,10 @@
 #include "cmd/client/directory.h"
 #include "cmd/server/invite/datagrams.h"
 
-enum { INVITATIONS_MAX = 256, INVITE_USES_MAX = 10000 };
+constexpr int INVITATIONS_MAX = 256;
+constexpr int INVITE_USES_MAX = 10000;
 
-#define INVITE_FOR_MAX_MS (UINT64_C(366) * 24 * 3600 * 1000)
+constexpr uint64_t INVITE_FOR_MAX_MS = UINT64_C(366) * 24 * 3600 * 1000;
 
 struct invitation {
     uint8_t secret[INVITE_SECRET_SIZE];

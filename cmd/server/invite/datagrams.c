@@ -7,15 +7,13 @@
 #include "gossip/format/datagram.h"
 
 /* The layout is that of a box, with other fields in its head. */
-enum {
-    ID_OFFSET = GOSSIP_HEADER_SIZE,
-    TAG_OFFSET = ID_OFFSET + INVITE_ID_SIZE,
-    TAG_SIZE = 8,
-    SENDER_OFFSET = TAG_OFFSET + TAG_SIZE,
-    NONCE_OFFSET = SENDER_OFFSET + GOSSIP_KEY_SIZE,
-    PLAIN_SIZE = INVITE_DATAGRAM_SIZE - GOSSIP_BOX_HEADER_SIZE - GOSSIP_BOX_TAG_SIZE,
-    SUCCESSION_SIZE = sizeof(GOSSIP_DOMAIN_SUCCESSOR) + 2 * (size_t)GOSSIP_KEY_SIZE + 8,
-};
+constexpr int ID_OFFSET = GOSSIP_HEADER_SIZE;
+constexpr int TAG_OFFSET = ID_OFFSET + INVITE_ID_SIZE;
+constexpr int TAG_SIZE = 8;
+constexpr int SENDER_OFFSET = TAG_OFFSET + TAG_SIZE;
+constexpr int NONCE_OFFSET = SENDER_OFFSET + GOSSIP_KEY_SIZE;
+constexpr int PLAIN_SIZE = INVITE_DATAGRAM_SIZE - GOSSIP_BOX_HEADER_SIZE - GOSSIP_BOX_TAG_SIZE;
+constexpr int SUCCESSION_SIZE = sizeof(GOSSIP_DOMAIN_SUCCESSOR) + 2 * (size_t)GOSSIP_KEY_SIZE + 8;
 
 const char *invite_outcome_name(enum invite_outcome outcome)
 {
@@ -65,7 +63,7 @@ const uint8_t *invite_datagram_id(const struct gossip_datagram *datagram, enum i
     return datagram->size == INVITE_DATAGRAM_SIZE &&
                    memcmp(datagram->data, header, sizeof(header)) == 0
                ? datagram->data + ID_OFFSET
-               : NULL;
+               : nullptr;
 }
 
 bool invite_has_tag(const uint8_t *data, const uint8_t secret[INVITE_SECRET_SIZE])
@@ -165,12 +163,12 @@ int invite_write_request(const struct invite_line *line, const struct gossip_ide
                          const char *name, const struct gossip_identity *old, uint64_t old_signed,
                          uint8_t ret_data[INVITE_DATAGRAM_SIZE])
 {
-    uint8_t plain[PLAIN_SIZE] = {0};
+    uint8_t plain[PLAIN_SIZE] = {};
     struct writer writer = {plain, sizeof(plain), 0, false};
 
     write_bytes(&writer, line->cluster, sizeof(line->cluster));
     write_sized(&writer, name, strlen(name));
-    write_fixed(&writer, old != NULL, 1);
+    write_fixed(&writer, old != nullptr, 1);
     if (old) {
         uint8_t succession[SUCCESSION_SIZE];
         uint8_t signature[GOSSIP_SIGNATURE_SIZE];
@@ -207,7 +205,7 @@ bool invite_read_request(const uint8_t *data, const uint8_t secret[INVITE_SECRET
 {
     uint8_t plain[GOSSIP_PLAIN_MAX];
     struct reader reader = {plain, PLAIN_SIZE, 0, false};
-    struct invite_request request = {0};
+    struct invite_request request = {};
     struct wire_bytes name;
 
     if (!unseal(data, secret, inviter, plain) || memcmp(read_bytes(&reader, INVITE_CLUSTER_SIZE),
@@ -232,7 +230,7 @@ int invite_write_answer(const uint8_t secret[INVITE_SECRET_SIZE],
                         enum invite_outcome outcome, const struct grant *grant,
                         uint8_t ret_data[INVITE_DATAGRAM_SIZE])
 {
-    uint8_t plain[PLAIN_SIZE] = {0};
+    uint8_t plain[PLAIN_SIZE] = {};
     struct writer writer = {plain, sizeof(plain), 0, false};
 
     write_fixed(&writer, outcome, 1);
@@ -258,7 +256,7 @@ static bool read_grant(struct reader *reader, struct grant *ret_grant)
 
     if (reader->failed)
         return false;
-    *ret_grant = (struct grant){0};
+    *ret_grant = (struct grant){};
     memcpy(ret_grant->cluster, cluster, sizeof(ret_grant->cluster));
     memcpy(ret_grant->gate, gate, sizeof(ret_grant->gate));
     return (renewal.size == 0 ||

@@ -9,7 +9,8 @@
 #include "gossip/library/host.h"
 
 /* Both have this size, so nobody can use the inviter to send more bytes than they have sent. */
-enum { INVITE_DATAGRAM_SIZE = 896, INVITE_ID_SIZE = 8 };
+constexpr int INVITE_DATAGRAM_SIZE = 896;
+constexpr int INVITE_ID_SIZE = 8;
 
 enum invite_kind { INVITE_REQUEST = 5, INVITE_ANSWER = 6 };
 

@@ -8,7 +8,7 @@
 #include "cmd/server/invite/datagrams.h"
 #include "cmd/server/websocket/proxy.h"
 
-enum { GUEST_TIMEOUT_MS = 10000 };
+constexpr int GUEST_TIMEOUT_MS = 10000;
 
 #define GUEST_SAVE_KEY "save " DIRECTORY_KEY " again: an earlier copy opens no new backup\n"
 

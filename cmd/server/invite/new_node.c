@@ -32,7 +32,7 @@ static int ask_inviter(struct new_node *node, bool is_made)
 
 static int fill_directory(const struct new_node *node, struct new_directory *directory)
 {
-    int error = new_directory_make_store(directory, node->identity, node->cluster != NULL);
+    int error = new_directory_make_store(directory, node->identity, node->cluster != nullptr);
 
     if (error == GOSSIP_OK && node->guest) {
         directory->complaint.text[0] = '\0'; /* The guest complains by itself. */
@@ -48,8 +48,9 @@ static int fill_directory(const struct new_node *node, struct new_directory *dir
 /* Prepares the directory first: a use of an invitation is spent as soon as the inviter agrees. */
 int new_node_make(struct new_node *node, const char *path)
 {
-    struct new_directory directory = {node->verb, path, node->guest != NULL, node->has_small_pages};
-    int error = new_directory_begin(&directory, node->cluster != NULL);
+    struct new_directory directory = {node->verb, path, node->guest != nullptr,
+                                      node->has_small_pages};
+    int error = new_directory_begin(&directory, node->cluster != nullptr);
 
     node->directory =
         (struct directory){path, directory.descriptor, directory.owner, &directory.files};

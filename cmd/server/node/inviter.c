@@ -9,7 +9,10 @@
 #include "gossip/library/host.h"
 #include "gossip/membership.h"
 
-enum { WAITING_MAX = 16, REQUESTS_PER_SECOND = 50, LOOK_MS = 60000, SAVE_AGAIN_MS = 250 };
+constexpr int WAITING_MAX = 16;
+constexpr int REQUESTS_PER_SECOND = 50;
+constexpr int LOOK_MS = 60000;
+constexpr int SAVE_AGAIN_MS = 250;
 
 struct waiting {
     struct gossip_address address;
@@ -41,7 +44,7 @@ static bool take_request(struct inviter *inviter, const struct gossip_datagram *
 {
     static const struct rate rate = {REQUESTS_PER_SECOND, 1000, REQUESTS_PER_SECOND};
     const uint8_t *id = invite_datagram_id(datagram, INVITE_REQUEST);
-    const struct invitation *invitation = id ? book_find(&inviter->book, id) : NULL;
+    const struct invitation *invitation = id ? book_find(&inviter->book, id) : nullptr;
 
     if (!invitation || !invite_has_tag(datagram->data, invitation->secret))
         return false;
@@ -129,14 +132,14 @@ static int choose_signer(const struct inviter *inviter, const struct gossip *gos
                          unsigned rights, struct gossip_cluster **ret_cluster)
 {
     struct file_path path = directory_path(inviter->book.directory, DIRECTORY_CLUSTER);
-    struct gossip_cluster *cluster = NULL;
+    struct gossip_cluster *cluster = nullptr;
     struct complaint complaint;
     int error = node_files_cluster(path.text, false, &complaint, &cluster);
-    int own = admit_check(gossip, NULL, rights);
+    int own = admit_check(gossip, nullptr, rights);
 
     if (error >= 0)
         error = admit_check(gossip, cluster, rights);
-    *ret_cluster = error >= 0 ? cluster : NULL;
+    *ret_cluster = error >= 0 ? cluster : nullptr;
     if (error >= 0)
         return GOSSIP_OK;
     gossip_cluster_destroy(cluster);
@@ -147,7 +150,7 @@ static struct gossip_cluster *read_cluster(void *inviter)
 {
     struct file_path path =
         directory_path(((struct inviter *)inviter)->book.directory, DIRECTORY_CLUSTER);
-    struct gossip_cluster *cluster = NULL;
+    struct gossip_cluster *cluster = nullptr;
     struct complaint complaint;
 
     (void)node_files_cluster(path.text, false, &complaint, &cluster); /* Most nodes have none. */
@@ -162,7 +165,8 @@ void inviter_lend_key(struct inviter *inviter, struct gossip *gossip)
 bool inviter_may_remove(struct inviter *inviter, const struct gossip *gossip)
 {
     struct gossip_cluster *cluster = read_cluster(inviter);
-    bool may = remove_check(gossip, NULL, NULL) >= 0 || remove_check(gossip, NULL, cluster) >= 0;
+    bool may =
+        remove_check(gossip, nullptr, nullptr) >= 0 || remove_check(gossip, nullptr, cluster) >= 0;
 
     gossip_cluster_destroy(cluster);
     return may;
@@ -196,7 +200,7 @@ static void forget_given(struct inviter *inviter)
     if (now_ms() - inviter->given_ms < LOOK_MS)
         return;
     gossip_cluster_destroy(inviter->given);
-    inviter->given = NULL;
+    inviter->given = nullptr;
 }
 
 /* One request on its way to an answer. */

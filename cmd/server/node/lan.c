@@ -10,17 +10,15 @@
 #include "gossip/library/host.h"
 #include "transport/address.h"
 
-enum {
-    /* The pause between two beacons doubles from the first time to the second. */
-    PAUSE_MS = 1000,
-    PAUSE_MAX_MS = 61000,
-    DOUBLINGS_MAX = 6,
-    /* How often we look for new networks. A cable that is plugged in may change no address, so the
-     * events of own_addresses.h would not do. */
-    LOOK_MS = 2000,
-    SOURCES_MAX = 256,
-    RECEIVED_AT_ONCE = 64,
-};
+/* The pause between two beacons doubles from the first time to the second. */
+constexpr int PAUSE_MS = 1000;
+constexpr int PAUSE_MAX_MS = 61000;
+constexpr int DOUBLINGS_MAX = 6;
+/* How often we look for new networks. A cable that is plugged in may change no address, so the
+ * events of own_addresses.h would not do. */
+constexpr int LOOK_MS = 2000;
+constexpr int SOURCES_MAX = 256;
+constexpr int RECEIVED_AT_ONCE = 64;
 
 struct sources {
     struct lan_source items[SOURCES_MAX];
@@ -74,7 +72,7 @@ static const struct lan_network *find_network(const struct lan_network *networks
     for (size_t i = 0; i < count; i++)
         if (networks[i].interface == interface)
             return &networks[i];
-    return NULL;
+    return nullptr;
 }
 
 /* Each container's port of a bridge has a link-local address. If there are more networks than
@@ -106,7 +104,7 @@ static const struct lan_source *choose_source(const struct sources *sources,
                                               const struct lan_network *network)
 {
     const struct lan_source *of_family[2][SOURCES_MAX];
-    size_t counts[2] = {0};
+    size_t counts[2] = {};
     size_t family;
 
     for (size_t i = 0; i < sources->count; i++) {
@@ -116,7 +114,7 @@ static const struct lan_source *choose_source(const struct sources *sources,
     }
     family = network->round % 2;
     family = counts[family] > 0 ? family : !family;
-    return counts[family] == 0 ? NULL : of_family[family][network->round / 2 % counts[family]];
+    return counts[family] == 0 ? nullptr : of_family[family][network->round / 2 % counts[family]];
 }
 
 /* These end by themselves: the address is still tentative, or the interface has just gone. */

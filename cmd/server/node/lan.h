@@ -8,7 +8,7 @@
 #include "cmd/server/node/log.h"
 #include "gossip/transport.h"
 
-enum { LAN_NETWORKS_MAX = 64 };
+constexpr int LAN_NETWORKS_MAX = 64;
 
 /* An address of this machine, on an interface that can broadcast. */
 struct lan_source {

@@ -12,7 +12,7 @@
 #include "gossip/format/datagram.h"
 #include "transport/address.h"
 
-enum { LAN_PORT = 17001 };
+constexpr int LAN_PORT = 17001;
 enum { OF_IPV4, OF_IPV6, FAMILIES };
 
 struct lan_sockets {
@@ -56,12 +56,11 @@ static size_t list_some(const struct ifaddrs *all, bool wants_link_local,
 }
 
 /* Hundreds of containers must not crowd a real address out of the list. */
-static int list(struct lan_medium *medium, struct lan_source *ret_sources, size_t capacity)
+static int list(struct lan_medium *, struct lan_source *ret_sources, size_t capacity)
 {
     struct ifaddrs *all;
     size_t count;
 
-    (void)medium;
     if (getifaddrs(&all) < 0)
         return -1;
     count = list_some(all, false, ret_sources, capacity);
@@ -87,7 +86,7 @@ static int broadcast(struct lan_medium *medium, const struct lan_source *source,
     static const struct gossip_address everybody[FAMILIES] = {
         {{[10] = 0xff, 0xff, 255, 255, 255, 255}, LAN_PORT}, {{0xff, 0x02, [15] = 1}, LAN_PORT}};
     int family = address_is_ipv4(&source->address) ? OF_IPV4 : OF_IPV6;
-    _Alignas(struct cmsghdr) uint8_t controls[CMSG_SPACE(sizeof(struct in6_pktinfo))] = {0};
+    alignas(struct cmsghdr) uint8_t controls[CMSG_SPACE(sizeof(struct in6_pktinfo))] = {};
     union socket_address from;
     union socket_address to;
     struct msghdr header = {.msg_name = &to,
@@ -142,7 +141,7 @@ static bool switch_on(int descriptor, int level, int option)
 static bool open_socket(struct lan_sockets *lan, int family)
 {
     static const struct gossip_address everywhere[FAMILIES] = {{{[10] = 0xff, 0xff}, LAN_PORT},
-                                                               {{0}, LAN_PORT}};
+                                                               {{}, LAN_PORT}};
     union socket_address address;
     socklen_t size = address_to_socket(&everywhere[family], &address);
     int descriptor = socket(address.any.sa_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);

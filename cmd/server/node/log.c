@@ -20,16 +20,14 @@
 #include "cmd/base/text.h"
 #include "store/base/files.h"
 
-enum {
-    /* The longest value of a field, in bytes as shown. At most three fields of a line can be so
-     * long, so a line stays below 4096 bytes: a pipe takes such a line whole or not at all. */
-    VALUE_MAX = 1000,
-    /* Room for lines that wait. At least one whole line must fit. */
-    WAITING_MAX = 32768,
-    /* Report lost lines not earlier than this after the first, so that the reports are no flood. */
-    TELL_LOST_MS = 10000,
-    LAST_MS = 1000,
-};
+/* The longest value of a field, in bytes as shown. At most three fields of a line can be so
+ * long, so a line stays below 4096 bytes: a pipe takes such a line whole or not at all. */
+constexpr int VALUE_MAX = 1000;
+/* Room for lines that wait. At least one whole line must fit. */
+constexpr int WAITING_MAX = 32768;
+/* Report lost lines not earlier than this after the first, so that the reports are no flood. */
+constexpr int TELL_LOST_MS = 10000;
+constexpr int LAST_MS = 1000;
 
 /* The budget of one message, and its lost lines. */
 struct kind {
@@ -130,8 +128,8 @@ static ssize_t write_to_pipe(int descriptor, const char *data, size_t size)
     pthread_sigmask(SIG_BLOCK, &broken, &before);
     written = write(descriptor, data, size);
     if (written < 0 && errno == EPIPE && !sigismember(&before, SIGPIPE))
-        sigtimedwait(&broken, NULL, &(struct timespec){0});
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
+        sigtimedwait(&broken, nullptr, &(struct timespec){});
+    pthread_sigmask(SIG_SETMASK, &before, nullptr);
     return written;
 }
 
@@ -252,7 +250,7 @@ static void add_head(const struct log *log, struct text *line, const struct mess
     if (log->journal)
         text_print(line, "<%c>", level->priority);
     if (log->format == LOG_JSON) {
-        json_open(line, NULL);
+        json_open(line, nullptr);
         json_put_time(line, "time", now_ms);
     } else {
         text_add(line, "time=");
@@ -362,7 +360,7 @@ bool log_admits(struct log *log, enum message message, size_t waiting)
 
 static void tell_lost(struct log *log, enum message message)
 {
-    struct text line = {0};
+    struct text line = {};
 
     add_head(log, &line, message_row(MESSAGE_LINES_LOST));
     add_key(log, &line, field_row(FIELD_KIND)->name);
@@ -404,7 +402,7 @@ void log_settle(struct log *log)
 /* Adds the signs that the store was set back, as in "moved,side". */
 static void add_evidence(struct log *log, uint64_t evidence)
 {
-    struct text names = {0};
+    struct text names = {};
 
     for (size_t i = 0; evidence_words[i]; i++)
         if ((evidence & (uint64_t)1 << i) != 0)
@@ -415,7 +413,7 @@ static void add_evidence(struct log *log, uint64_t evidence)
 
 static void add_dot(struct log *log, const char *author, uint64_t seq)
 {
-    struct text dot = {0};
+    struct text dot = {};
 
     text_print(&dot, "%s:%" PRIu64, author, seq);
     log_add(log, FIELD_DOT, dot.failed ? "" : dot.data);
@@ -480,15 +478,16 @@ static const char *next_of(const struct gossip_notice *notice, const char *text)
         if (notice->number == GOSSIP_REISSUED_REPLACED)
             return "nothing: a later write had replaced this value, so its key is left out";
         return notice->number == GOSSIP_REISSUED_WHOLE
-                   ? NULL
+                   ? nullptr
                    : "it has lost its key: put or delete the value again";
     case GOSSIP_NOTICE_EVIDENCE:
         return (notice->number & (GOSSIP_EVIDENCE_MOVED | GOSSIP_EVIDENCE_BACKUP)) == 0
-                   ? NULL
+                   ? nullptr
                    : "if this is a copy of a node that runs elsewhere, stop it and run gossip "
                      "recover --new-key";
     case GOSSIP_NOTICE_TAKEN_BACK:
-        return notice->number == 0 ? NULL : "gossip log --contested shows all events behind cuts";
+        return notice->number == 0 ? nullptr
+                                   : "gossip log --contested shows all events behind cuts";
     case GOSSIP_NOTICE_VALUE_DROPPED:
         return "the export has it; put it again if the key should have this value";
     case GOSSIP_NOTICE_EXPORTED:
@@ -497,7 +496,7 @@ static const char *next_of(const struct gossip_notice *notice, const char *text)
         return "its certificate is from before the last gossip renew cluster, or by a removed "
                "member; if you know this node, let it in with gossip admit";
     default:
-        return NULL;
+        return nullptr;
     }
 }
 
@@ -546,7 +545,7 @@ void log_notice(struct log *log, const struct gossip_notice *notice, const char 
             log_add(log, field, gossip_budget_name((enum gossip_budget)notice->number));
             break;
         case FIELD_NEXT:
-            if (next != NULL)
+            if (next != nullptr)
                 log_add(log, field, next);
             break;
         case FIELD_VALUE:

@@ -5,7 +5,7 @@
 #include <string.h>
 
 /* The node's own state, and what needs somebody at once. These messages are rare. */
-static const struct message_budget all = {0};
+static const struct message_budget all = {};
 
 /* Enough for the start or the partition of a cluster. Nobody could read more. */
 static const struct message_budget many = {.burst = 100, .per_second = 10};
@@ -17,7 +17,7 @@ static const struct message_budget few = {.burst = 20, .per_second = 1};
 static const struct message_budget lists = {.burst = 10000, .per_second = 100};
 
 #define BIT(name) (UINT32_C(1) << FIELD_##name)
-_Static_assert(FIELDS <= 32, "a row has one bit for each field");
+static_assert(FIELDS <= 32, "a row has one bit for each field");
 
 static const struct message_row messages[MESSAGES] = {
     [MESSAGE_READY] = {"ready", LEVEL_INFO, &all,

@@ -7,7 +7,6 @@
 
 #include "gossip/gossip.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* MESSAGE_PEER_ALIVE is "peer-alive" in the log, and so on. */

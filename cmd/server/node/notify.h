@@ -4,8 +4,6 @@
 #ifndef CMD_NOTIFY_H
 #define CMD_NOTIFY_H
 
-#include <stdbool.h>
-
 /* Sends a state such as "READY=1" to the socket in NOTIFY_SOCKET, if that is set. Returns false on
  * failure, see errno. */
 bool notify_manager(const char *state);

@@ -5,7 +5,6 @@
 #ifndef CMD_OWN_ADDRESSES_H
 #define CMD_OWN_ADDRESSES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct own_addresses {

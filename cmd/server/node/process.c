@@ -2,7 +2,6 @@
 
 #include <dirent.h>
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -40,7 +39,7 @@ uint64_t process_descriptors(void)
 
     if (!directory)
         return UINT64_MAX;
-    for (const struct dirent *entry; (entry = readdir(directory)) != NULL;)
+    for (const struct dirent *entry; (entry = readdir(directory)) != nullptr;)
         count += entry->d_name[0] != '.';
     closedir(directory);
     return count - 1; /* Without the descriptor of this directory. */

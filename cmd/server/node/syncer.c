@@ -5,7 +5,8 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { SLOW_US = 2000, STACK_SIZE = 262144 };
+constexpr int SLOW_US = 2000;
+constexpr int STACK_SIZE = 262144;
 
 static uint64_t now_us(void)
 {
@@ -40,7 +41,7 @@ static void *serve(void *context)
         eventfd_write(syncer->done, 1);
         sem_post(&syncer->ended);
     }
-    return NULL;
+    return nullptr;
 }
 
 /* The thread takes no signals, since the loop reads them from a descriptor. */
@@ -60,7 +61,7 @@ static bool start(struct syncer *syncer)
     sigfillset(&every);
     pthread_sigmask(SIG_SETMASK, &every, &before);
     syncer->has_thread = pthread_create(&syncer->thread, &attributes, serve, syncer) == 0;
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    pthread_sigmask(SIG_SETMASK, &before, nullptr);
     pthread_attr_destroy(&attributes);
     if (!syncer->has_thread)
         close(syncer->done);
@@ -80,7 +81,7 @@ bool syncer_begin(struct syncer *syncer, int (*sync)(void *file), void *file)
 int syncer_end(struct syncer *syncer)
 {
     await(&syncer->ended);
-    eventfd_read(syncer->done, &(eventfd_t){0});
+    eventfd_read(syncer->done, &(eventfd_t){});
     return syncer->result;
 }
 
@@ -88,9 +89,9 @@ void syncer_close(struct syncer *syncer)
 {
     if (!syncer->has_thread)
         return;
-    syncer->sync = NULL;
+    syncer->sync = nullptr;
     sem_post(&syncer->begun);
-    pthread_join(syncer->thread, NULL);
+    pthread_join(syncer->thread, nullptr);
     close(syncer->done);
     syncer->has_thread = false;
 }

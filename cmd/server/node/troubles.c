@@ -11,7 +11,8 @@
 #include "cmd/base/now.h"
 #include "gossip/library/host.h"
 
-enum { LOOK_MS = 1000, ALARMS_SHOWN = 3 };
+constexpr int LOOK_MS = 1000;
+constexpr int ALARMS_SHOWN = 3;
 
 /* Logs a trouble and empties its telling. If that is empty, logs that the trouble is over. */
 static void tell(const struct subject *subject, size_t index, const char *kind,
@@ -38,8 +39,8 @@ static void tell(const struct subject *subject, size_t index, const char *kind,
 static void tell_progress(struct subject subject, size_t index, const struct gossip_health *health,
                           bool is_trouble, struct log *log)
 {
-    struct names *names = NULL;
-    struct telling telling = {0};
+    struct names *names = nullptr;
+    struct telling telling = {};
 
     if (is_trouble) {
         if (names_of(subject.gossip, &names) < 0)
@@ -57,11 +58,11 @@ static void look(struct troubles *troubles, const struct subject *subject, size_
                  struct told *told, struct log *log)
 {
     struct host_symptoms symptoms = host_symptoms(subject->gossip, index);
-    bool is_one_way = symptoms.greets_from != NULL;
+    bool is_one_way = symptoms.greets_from != nullptr;
     struct gossip_health health;
     bool is_trouble;
 
-    if (told->runs_twice != (symptoms.cut_off_at != NULL)) {
+    if (told->runs_twice != (symptoms.cut_off_at != nullptr)) {
         struct telling telling;
 
         told->runs_twice = finding_tell_of(subject, cause_of_running_twice, index, &telling);
@@ -142,8 +143,8 @@ static void look_at_alarms(struct troubles *troubles, const struct subject *subj
     size_t count = host_alarm_count(subject->gossip);
     bool has_new = count > troubles->alarms;
     struct gossip_signed record;
-    struct text reason = {0};
-    struct text next = {0};
+    struct text reason = {};
+    struct text next = {};
 
     troubles->alarms = count;
     if (!has_new)

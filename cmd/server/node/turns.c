@@ -2,7 +2,8 @@
 
 #include "gossip/base/least.h"
 
-enum { SLOW_US = 1000000, WINDOW_US = 300000000 };
+constexpr int SLOW_US = 1000000;
+constexpr int WINDOW_US = 300000000;
 
 void turns_begin(struct loop_turns *turns, uint64_t now_us)
 {

@@ -10,10 +10,8 @@
 #include "gossip/library/host.h"
 #include "transport/udp.h"
 
-enum {
-    ACTIVITIES_MAX = 400, /* More than the log takes at once of all these kinds. */
-    CLOCK_WIDTH = 100,
-};
+constexpr int ACTIVITIES_MAX = 400; /* More than the log takes at once of all these kinds. */
+constexpr int CLOCK_WIDTH = 100;
 
 struct verbose {
     struct gossip *gossip;
@@ -42,7 +40,7 @@ static void note(void *context, const struct activity *activity)
                    verbose->count < ACTIVITIES_MAX ? verbose->waiting[message] : SIZE_MAX);
 
     if (activity->kind == ACTIVITY_SAVE)
-        verbose->last_save = is_kept ? &verbose->activities[verbose->count] : NULL;
+        verbose->last_save = is_kept ? &verbose->activities[verbose->count] : nullptr;
     if (is_kept) {
         verbose->waiting[message]++;
         verbose->activities[verbose->count++] = *activity;
@@ -74,8 +72,8 @@ void verbose_close(struct verbose *verbose)
 {
     if (!verbose)
         return;
-    host_set_onlooker(verbose->gossip, (struct onlooker){0});
-    udp_set_onlooker(verbose->udp, (struct udp_onlooker){0});
+    host_set_onlooker(verbose->gossip, (struct onlooker){});
+    udp_set_onlooker(verbose->udp, (struct udp_onlooker){});
     free(verbose);
 }
 
@@ -88,7 +86,7 @@ static void add_text(struct log *log, enum field field, struct text *text)
 static void add_ranges(struct log *log, enum field field, const struct names *names,
                        const struct activity *activity)
 {
-    struct text text = {0};
+    struct text text = {};
 
     for (size_t i = 0; i < activity->count && i < ACTIVITY_RANGES; i++) {
         const struct activity_range *range = &activity->ranges[i];
@@ -117,7 +115,7 @@ static void write_line(const struct verbose *verbose, const struct names *names,
                        const struct activity *activity)
 {
     struct log *log = verbose->log;
-    struct text clock = {0};
+    struct text clock = {};
 
     switch (activity->kind) {
     case ACTIVITY_EXCHANGE:
@@ -177,7 +175,7 @@ static void write_push_limit(struct verbose *verbose)
 
 void verbose_run(struct verbose *verbose)
 {
-    struct names *names = NULL;
+    struct names *names = nullptr;
 
     if (!verbose)
         return;
@@ -187,7 +185,7 @@ void verbose_run(struct verbose *verbose)
     /* After a fatal error the names cannot be read, and the lines do without them. */
     if (verbose->waiting[MESSAGE_PULLING] + verbose->waiting[MESSAGE_CLOCK_SAVED] > 0 &&
         names_of(verbose->gossip, &names) < 0)
-        names = NULL;
+        names = nullptr;
     /* Without memory for this, a long clock only shows other entries. */
     if (names)
         (void)names_fold(names, verbose->gossip, FOLD_NONE);

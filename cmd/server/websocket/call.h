@@ -5,10 +5,9 @@
 #ifndef CMD_CALL_H
 #define CMD_CALL_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
-enum { CALL_TROUBLE_SIZE = 256 };
+constexpr int CALL_TROUBLE_SIZE = 256;
 
 struct call;
 

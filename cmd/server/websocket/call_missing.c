@@ -4,28 +4,22 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-struct call *call_begin(const char *url, unsigned flags, int wake,
-                        char ret_trouble[CALL_TROUBLE_SIZE])
+struct call *call_begin(const char *, unsigned, int, char ret_trouble[CALL_TROUBLE_SIZE])
 {
-    (void)url;
-    (void)flags;
-    (void)wake;
     snprintf(ret_trouble, CALL_TROUBLE_SIZE,
              "this build of gossip, like the static command, has no libcurl, and so calls no URL");
-    return NULL;
+    return nullptr;
 }
 
-void call_end(struct call *call)
+void call_end(struct call *)
 {
-    (void)call;
 }
 
 /* No call exists, so nothing reaches the rest. */
 /* NOLINTBEGIN(readability-non-const-parameter) */
 
-bool call_is_ready(const struct call *call)
+bool call_is_ready(const struct call *)
 {
-    (void)call;
     abort();
 }
 
@@ -39,18 +33,13 @@ bool call_had_choice(const struct call *call)
     return call_is_ready(call);
 }
 
-int call_finish(struct call *call, char ret_trouble[CALL_TROUBLE_SIZE])
+int call_finish(struct call *, char[CALL_TROUBLE_SIZE])
 {
-    (void)call;
-    (void)ret_trouble;
     abort();
 }
 
-ssize_t call_send(struct call *call, const void *data, size_t size)
+ssize_t call_send(struct call *, const void *, size_t)
 {
-    (void)call;
-    (void)data;
-    (void)size;
     abort();
 }
 

@@ -4,7 +4,11 @@
 
 #include "gossip/base/bytes.h"
 
-enum { FINAL = 0x80, MASKED = 0x80, MASK_SIZE = 4, SHORT_MAX = 125, LONGER = 126 };
+constexpr int FINAL = 0x80;
+constexpr int MASKED = 0x80;
+constexpr int MASK_SIZE = 4;
+constexpr int SHORT_MAX = 125;
+constexpr int LONGER = 126;
 
 static bool is_legal(const struct websocket_frame_reader *reader, uint8_t first, size_t size)
 {

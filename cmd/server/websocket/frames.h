@@ -4,13 +4,12 @@
 #ifndef CMD_FRAMES_H
 #define CMD_FRAMES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #include "gossip/limits.h"
 
-enum { WEBSOCKET_HEAD_MAX = 8 };
+constexpr int WEBSOCKET_HEAD_MAX = 8;
 
 enum websocket_frame_kind {
     WEBSOCKET_CONTINUATION = 0,

@@ -14,15 +14,13 @@
 #include "gossip/library/host.h"
 #include "transport/address.h"
 
-enum {
-    STRANGER_MS = 10000,
-    MEMBER_MS = 300000, /* After its last box. */
-    MEMBER_STREAMS_MAX = 2,
-    ACCEPTED_AT_ONCE = 16,
-    REST_MS = 500,
-    STIRRED_MS = 50, /* The least pause between reviews. */
-    REVIEW_MS = 5000,
-};
+constexpr int STRANGER_MS = 10000;
+constexpr int MEMBER_MS = 300000; /* After its last box. */
+constexpr int MEMBER_STREAMS_MAX = 2;
+constexpr int ACCEPTED_AT_ONCE = 16;
+constexpr int REST_MS = 500;
+constexpr int STIRRED_MS = 50; /* The least pause between reviews. */
+constexpr int REVIEW_MS = 5000;
 
 static bool poll_listener(struct websocket_port *port)
 {
@@ -54,7 +52,7 @@ static void free_place(struct websocket_port *port, size_t place)
         return;
     stream_end(port->streams[place], "its place is needed");
     stream_destroy(port->streams[place]);
-    port->streams[place] = NULL;
+    port->streams[place] = nullptr;
 }
 
 void port_close(struct websocket_port *port)
@@ -103,7 +101,7 @@ static void take_caller(struct websocket_port *port, int descriptor)
         return;
     }
     free_place(port, place);
-    stream = port->streams[place] = stream_create(port->epoll, descriptor, NULL, NULL, 0);
+    stream = port->streams[place] = stream_create(port->epoll, descriptor, nullptr, nullptr, 0);
     if (!stream)
         return;
     put_fixed(id, splitmix_next(&port->random) << 16 | place, sizeof(id));
@@ -115,7 +113,7 @@ static void take_caller(struct websocket_port *port, int descriptor)
 void port_accept(struct websocket_port *port)
 {
     for (int i = 0; i < ACCEPTED_AT_ONCE; i++) {
-        int descriptor = accept4(port->listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+        int descriptor = accept4(port->listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
 
         if (descriptor >= 0) {
             take_caller(port, descriptor);
@@ -123,7 +121,7 @@ void port_accept(struct websocket_port *port)
         }
         /* Without descriptors, the listener would stay ready, and the loop would spin. */
         if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM) {
-            epoll_ctl(port->epoll, EPOLL_CTL_DEL, port->listener, NULL);
+            epoll_ctl(port->epoll, EPOLL_CTL_DEL, port->listener, nullptr);
             port->rest_ms = now_ms() + REST_MS;
             port_stir(port);
         }
@@ -134,14 +132,14 @@ void port_accept(struct websocket_port *port)
 struct stream *port_find(const struct websocket_port *port, const struct gossip_address *address)
 {
     size_t place = (size_t)get_fixed(address->ip + 14, 2);
-    struct stream *stream = place < port->places ? port->streams[place] : NULL;
+    struct stream *stream = place < port->places ? port->streams[place] : nullptr;
 
-    return stream && address_equal(&stream->address, address) ? stream : NULL;
+    return stream && address_equal(&stream->address, address) ? stream : nullptr;
 }
 
 static void admit(struct websocket_port *port, struct stream *stream, const uint8_t *key)
 {
-    struct stream *oldest = NULL;
+    struct stream *oldest = nullptr;
     size_t count = 1;
 
     for (size_t i = 0; i < port->places; i++) {

@@ -11,7 +11,7 @@
 #include "cmd/server/websocket/stream.h"
 #include "gossip/gossip.h"
 
-enum { PORT_PLACES_MAX = 1024 };
+constexpr int PORT_PLACES_MAX = 1024;
 
 struct websocket_port {
     int listener; /* -1: there is none. epoll reports it with a pointer to the port. */

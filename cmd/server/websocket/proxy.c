@@ -5,12 +5,10 @@
 
 #include "gossip/base/least.h"
 
-enum {
-    REFUSALS_MAX = 3,
-    APART_MS = 60000,
-    FORGIVEN_MS = 15 * 60000,
-    VERDICT_MS = 2000, /* A call that takes longer probably waits for its hub. */
-};
+constexpr int REFUSALS_MAX = 3;
+constexpr int APART_MS = 60000;
+constexpr int FORGIVEN_MS = 15 * 60000;
+constexpr int VERDICT_MS = 2000; /* A call that takes longer probably waits for its hub. */
 
 static bool is_secure(const char *url)
 {
@@ -34,7 +32,7 @@ static const char *find_proxy(const char *url)
         if (proxy && *proxy)
             return proxy;
     }
-    return NULL;
+    return nullptr;
 }
 
 const char *proxy_hint(const char *url)
@@ -50,7 +48,7 @@ const char *proxy_hint(const char *url)
 bool proxy_has_user(const char *url)
 {
     const char *proxy = find_proxy(url);
-    const char *scheme = proxy ? strstr(proxy, "://") : NULL;
+    const char *scheme = proxy ? strstr(proxy, "://") : nullptr;
     const char *user = scheme ? scheme + strlen("://") : proxy;
 
     return user && strchr(user, '@') && *user != ':' && *user != '@';

@@ -8,7 +8,6 @@
 #ifndef CMD_WEBSOCKET_PROXY_H
 #define CMD_WEBSOCKET_PROXY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The usual name of the variable for a URL, such as https_proxy. */

@@ -13,13 +13,14 @@
 #include "gossip/base/bytes.h"
 #include "gossip/base/least.h"
 
-enum { STEPS_AT_ONCE = 32, TLS_RECORD_SIZE = 16384 };
+constexpr int STEPS_AT_ONCE = 32;
+constexpr int TLS_RECORD_SIZE = 16384;
 
 void stream_end(struct stream *stream, const char *reason)
 {
     if (stream->end)
         return;
-    epoll_ctl(stream->epoll, EPOLL_CTL_DEL, stream->descriptor, NULL);
+    epoll_ctl(stream->epoll, EPOLL_CTL_DEL, stream->descriptor, nullptr);
     stream->end = reason;
     stream->has_more = false;
 }
@@ -44,7 +45,7 @@ void stream_flush(struct stream *stream)
     }
     if (stream->out_size == 0) {
         free(stream->out);
-        stream->out = NULL;
+        stream->out = nullptr;
         stream->out_capacity = 0;
     }
     if (is_blocked != stream->is_blocked && !stream->end &&
@@ -99,7 +100,7 @@ bool stream_put(struct stream *stream, struct websocket_frame frame)
         return false;
     put_fixed(mask, splitmix_next(&stream->masks) >> 32, sizeof(mask));
     stream->out_size +=
-        websocket_frame_write(frame, stream->call ? mask : NULL, stream->out + stream->out_size);
+        websocket_frame_write(frame, stream->call ? mask : nullptr, stream->out + stream->out_size);
     return true;
 }
 
@@ -137,7 +138,7 @@ struct stream *stream_create(int epoll, int descriptor, struct call *call, const
                              &(struct epoll_event){EPOLLIN, {.ptr = stream}}) < 0) {
         free(stream);
         hang_up(descriptor, call);
-        return NULL;
+        return nullptr;
     }
     /* Without the option, datagrams only wait a little longer. */
     (void)setsockopt(descriptor, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));

@@ -9,7 +9,9 @@
 #include "cmd/server/websocket/upgrade.h"
 #include "gossip/base/splitmix.h"
 
-enum { STREAM_IN_SIZE = 8192, STREAM_QUEUE_SIZE = 256 << 10, STREAM_STRANGER_QUEUE_SIZE = 4096 };
+constexpr int STREAM_IN_SIZE = 8192;
+constexpr int STREAM_QUEUE_SIZE = 256 << 10;
+constexpr int STREAM_STRANGER_QUEUE_SIZE = 4096;
 
 struct stream {
     int descriptor;

@@ -11,7 +11,10 @@
 /* By this header a client knows that its request has come without Upgrade. */
 #define MARK "Gossip-WebSocket"
 
-enum { KEY_LENGTH = 24, BLOCK_SIZE = 64, SHA1_WORDS = 5, SHA1_ROUNDS = 80 };
+constexpr int KEY_LENGTH = 24;
+constexpr int BLOCK_SIZE = 64;
+constexpr int SHA1_WORDS = 5;
+constexpr int SHA1_ROUNDS = 80;
 
 static uint32_t rotate(uint32_t word, unsigned bits)
 {
@@ -48,7 +51,7 @@ static void accept_of(const char *key, char ret_accept[UPGRADE_ACCEPT_SIZE])
 {
     static const char guid[] = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
     uint32_t state[SHA1_WORDS] = {0x67452301, 0xefcdab89, 0x98badcfe, 0x10325476, 0xc3d2e1f0};
-    uint8_t padded[2 * BLOCK_SIZE] = {0};
+    uint8_t padded[2 * BLOCK_SIZE] = {};
     uint8_t hash[sizeof(state)];
     size_t size = KEY_LENGTH + sizeof(guid) - 1;
 
@@ -78,7 +81,7 @@ static struct reader find_header(const char *head, const char *name)
             size--;
         return (struct reader){.data = (const uint8_t *)line, .size = size};
     }
-    return (struct reader){0};
+    return (struct reader){};
 }
 
 static bool has_header(const char *head, const char *name, const char *value)

@@ -6,11 +6,9 @@
 
 #include "cmd/server/websocket/url.h"
 
-enum {
-    UPGRADE_NONCE_SIZE = 16,
-    UPGRADE_TEXT_SIZE = 512, /* Room for what the functions below write. */
-    UPGRADE_ACCEPT_SIZE = 29,
-};
+constexpr int UPGRADE_NONCE_SIZE = 16;
+constexpr int UPGRADE_TEXT_SIZE = 512; /* Room for what the functions below write. */
+constexpr int UPGRADE_ACCEPT_SIZE = 29;
 
 /* Writes a client's request, and what the answer must have. */
 void upgrade_request(const struct url *url, const uint8_t nonce[UPGRADE_NONCE_SIZE],

@@ -10,7 +10,7 @@
 
 bool url_is_meant(const char *text)
 {
-    return strstr(text, "://") != NULL;
+    return strstr(text, "://") != nullptr;
 }
 
 bool url_avoids(const struct gossip_address *address)
@@ -22,7 +22,7 @@ bool url_avoids(const struct gossip_address *address)
 /* Clients also take hosts such as 0xa9fe0001 for an IPv4 address. */
 static bool is_link_local(const char *authority, const struct address_parts *parts)
 {
-    struct gossip_address address = {0};
+    struct gossip_address address = {};
     char host[URL_MAX + 1];
     struct in_addr ipv4;
     size_t size = strcspn(authority, ":");
@@ -38,7 +38,7 @@ const char *url_read(const char *text, struct url *ret_url)
 {
     const char *authority = strncmp(text, "ws://", 5) == 0    ? text + 5
                             : strncmp(text, "wss://", 6) == 0 ? text + 6
-                                                              : NULL;
+                                                              : nullptr;
     char with_port[URL_MAX + sizeof(":7001")];
     struct address_parts parts;
     const char *reason;
@@ -65,12 +65,12 @@ const char *url_read(const char *text, struct url *ret_url)
     if (parts.port == 0)
         return "its port is 0";
     *ret_url = (struct url){authority, size, authority + size, is_link_local(with_port, &parts)};
-    return NULL;
+    return nullptr;
 }
 
 const char *url_check_for_invitation(const char *text)
 {
-    struct url url = {0};
+    struct url url = {};
     const char *fault = url_read(text, &url);
 
     return !fault && url.is_link_local ? "it leads to a link-local address" : fault;

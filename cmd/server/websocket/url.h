@@ -6,7 +6,7 @@
 
 #include "gossip/transport.h"
 
-enum { URL_MAX = 200 }; /* An invitation has room for that beside any one address. */
+constexpr int URL_MAX = 200; /* An invitation has room for that beside any one address. */
 
 struct url {
     const char *authority; /* HOST[:PORT]. Both point into the text. */

@@ -52,7 +52,7 @@ const char *invariant_letter(enum invariant invariant);
 /* Takes a name or a letter; INVARIANT_NONE if it is neither. */
 enum invariant invariant_from_name(const char *name);
 
-enum { WITNESS_MAX = 8192 };
+constexpr int WITNESS_MAX = 8192;
 
 struct violation {
     enum invariant invariant; /* NONE: none was found. */

@@ -18,7 +18,7 @@ static uint32_t original_of(const struct checker *checker, uint32_t number)
 {
     const uint8_t *hash = event_at(checker, number)->supersedes;
 
-    for (uint32_t i = 0; hash != NULL && i < number; i++) {
+    for (uint32_t i = 0; hash != nullptr && i < number; i++) {
         if (memcmp(event_at(checker, i)->hash, hash, GOSSIP_HASH_SIZE) == 0)
             return i;
     }
@@ -33,7 +33,7 @@ static uint32_t next_issue(const struct checker *checker, uint32_t before)
     for (uint32_t i = before + 1; i < checker->history.event_count; i++) {
         const struct history_event *copy = event_at(checker, i);
 
-        if (copy->supersedes != NULL && !copy->is_void &&
+        if (copy->supersedes != nullptr && !copy->is_void &&
             memcmp(copy->supersedes, hash, GOSSIP_HASH_SIZE) == 0)
             return i;
     }
@@ -43,7 +43,7 @@ static uint32_t next_issue(const struct checker *checker, uint32_t before)
 /* Whether write is no copy, has the key of put, covers its dot, and does not spare it. */
 static bool covers(const struct history_event *write, const struct history_event *put)
 {
-    if (write == put || write->supersedes != NULL || put->key == NULL ||
+    if (write == put || write->supersedes != nullptr || put->key == nullptr ||
         !history_has_key(write, put->key) || !counts_include(&write->claimed, put))
         return false;
     for (size_t i = 0; i < write->beside_count; i++) {
@@ -164,7 +164,7 @@ bool checker_judge_copy(struct checker *checker, unsigned number, uint32_t copy)
                 (has_seen(checker, original_of(checker, i), put) || misleads(checker, i, put));
     }
     checker->history.events[copy].is_in_doubt = !is_told;
-    return may_be_replaced && event_at(checker, copy)->payload != NULL;
+    return may_be_replaced && event_at(checker, copy)->payload != nullptr;
 }
 
 /* Whether a node with another key has held the event, or a put or delete that had seen it. */
@@ -173,8 +173,9 @@ static bool has_reached_others(const struct checker *checker, uint32_t event)
     for (uint32_t i = event; i < checker->history.event_count; i++) {
         const struct history_event *later = event_at(checker, i);
 
-        if (later->is_spread && (i == event || (later->key != NULL && later->supersedes == NULL &&
-                                                history_before(&checker->history, event, i))))
+        if (later->is_spread &&
+            (i == event || (later->key != nullptr && later->supersedes == nullptr &&
+                            history_before(&checker->history, event, i))))
             return true;
     }
     return false;
@@ -302,7 +303,7 @@ static enum checker_excuse why_lost(const struct ending *ending, uint32_t put)
         if (issue->is_damaged)
             return EXCUSE_DAMAGED;
         /* checker_check_copy() has asked for the reason. */
-        if (issue->key == NULL && event_set_has(&checker->nodes[ending->nodes[0]].delivered, i))
+        if (issue->key == nullptr && event_set_has(&checker->nodes[ending->nodes[0]].delivered, i))
             return EXCUSE_MISJUDGED;
     }
     /* It was pruned as replaced, and then an eviction took back the write that had replaced it. */
@@ -391,7 +392,7 @@ static int read_shown(struct ending *ending, const struct node_record *node, str
     static const struct gossip_query all = {
         .size = sizeof(all), .key = "", .match = GOSSIP_MATCH_PREFIX, .partial = true};
     struct gossip_value value = {.size = sizeof(value)};
-    struct gossip_values *values = NULL;
+    struct gossip_values *values = nullptr;
     int found = gossip_values_open(gossip, &all, &values);
 
     while (found >= 0 && (found = gossip_values_next(values, &value)) == 1) {
@@ -424,7 +425,7 @@ int checker_finality(struct checker *checker, const unsigned *nodes, size_t coun
     for (uint32_t i = 0; i < checker->history.event_count && error >= 0; i++) {
         const struct history_event *event = event_at(checker, i);
 
-        if (event_set_has(&ending.had, i) && event->key != NULL && event->payload != NULL)
+        if (event_set_has(&ending.had, i) && event->key != nullptr && event->payload != nullptr)
             judge_put(&ending, number, i);
     }
     event_set_clear(&ending.had);

@@ -11,7 +11,8 @@ bool checker_may_write(const struct checker *checker, unsigned number, const cha
 {
     const struct write_limit *limit = &checker->nodes[number].identity->certificate.limit;
 
-    return !limit->is_set || (*limit->prefix && (key == NULL || strstr(key, limit->prefix) == key));
+    return !limit->is_set ||
+           (*limit->prefix && (key == nullptr || strstr(key, limit->prefix) == key));
 }
 
 static bool is_covered(const struct checker *checker, uint32_t number)
@@ -49,7 +50,7 @@ void checker_check_limit(struct checker *checker, unsigned number,
     for (unsigned i = 0; i < checker->node_max; i++) {
         const struct gossip_identity *identity = checker->nodes[i].identity;
 
-        if (identity != NULL && memcmp(identity->key, member->key, GOSSIP_KEY_SIZE) == 0 &&
+        if (identity != nullptr && memcmp(identity->key, member->key, GOSSIP_KEY_SIZE) == 0 &&
             strcmp(member->writes ? member->writes : "all",
                    limit_text(&identity->certificate.limit)) != 0)
             checker_report(checker, INVARIANT_LIMITS, "n%u is wrong about the limit of %s",

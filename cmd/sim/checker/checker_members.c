@@ -12,7 +12,7 @@
 #include "gossip/node.h"
 
 /* For so long, datagrams of a member's earlier process can be on their way. */
-enum { LATE_MS = 120000 };
+constexpr int LATE_MS = 120000;
 
 static struct pair *pair_of(const struct checker *checker, unsigned number, unsigned member)
 {
@@ -76,7 +76,7 @@ void checker_learn_member(struct checker *checker, unsigned number,
         const struct gossip_identity *identity = checker->nodes[i].identity;
         struct pair *pair = pair_of(checker, number, i);
 
-        if (identity == NULL || identity == checker->nodes[number].identity ||
+        if (identity == nullptr || identity == checker->nodes[number].identity ||
             memcmp(identity->key, certificate.key, GOSSIP_KEY_SIZE) != 0)
             continue;
         if (is_saved && !pair->is_member)
@@ -219,7 +219,7 @@ void checker_check_guard(struct checker *checker, unsigned number, uint32_t take
     for (unsigned i = 0; i < checker->node_max; i++) {
         const struct node_record *other = &checker->nodes[i];
 
-        if (other->identity == NULL || other->identity == node->identity || other->is_away ||
+        if (other->identity == nullptr || other->identity == node->identity || other->is_away ||
             !has_had_dot(checker, other, taken) || checker_is_evicted(checker, other->identity) ||
             has_left(checker, number, other->identity->key))
             continue;
@@ -284,7 +284,7 @@ static bool is_renewed(const struct checker *checker, unsigned number, uint32_t 
     const struct history_event *put = &history->events[event];
     struct frame frame;
 
-    if (!checker_is_own(checker, number, put->author) || put->payload == NULL ||
+    if (!checker_is_own(checker, number, put->author) || put->payload == nullptr ||
         !frame_read(put->body, put->size, &frame) || frame_ttl_ms(&frame) == 0)
         return false;
     for (uint32_t i = event + 1; i < history->event_count; i++) {
@@ -304,7 +304,7 @@ static void check_unlimited_holder(struct checker *checker, unsigned number, uin
     for (unsigned i = 0; i < checker->node_max; i++) {
         const struct gossip_identity *identity = checker->nodes[i].identity;
 
-        if (identity != NULL && !identity->certificate.limit.is_set &&
+        if (identity != nullptr && !identity->certificate.limit.is_set &&
             may_believe(checker, number, i, event))
             return;
     }
@@ -364,7 +364,7 @@ void checker_received(struct checker *checker, unsigned number, struct gossip_do
     for (unsigned turn = 0, i = checker->history.events[event].node;
          turn < checker->node_max && holders < count;
          turn++, i = i + 1 < checker->node_max ? i + 1 : 0)
-        holders += checker->nodes[i].identity != NULL &&
+        holders += checker->nodes[i].identity != nullptr &&
                    checker->nodes[i].identity != node->identity &&
                    may_believe(checker, number, i, event);
     checker->stats.checks++;

@@ -26,9 +26,9 @@ struct token checker_token(struct checker *checker, unsigned number, enum token_
                            const char *text)
 {
     const uint8_t *cluster = gossip_identity_cluster(checker->nodes[number].identity);
-    struct token token = {0};
+    struct token token = {};
 
-    if (text != NULL && token_decode(kind, cluster, text, &token, NULL) < 0)
+    if (text != nullptr && token_decode(kind, cluster, text, &token, nullptr) < 0)
         checker_report(checker, INVARIANT_VALUES, "n%u uses a token that cannot be read",
                        number + 1);
     return token;
@@ -113,7 +113,7 @@ static void add_with_past(const struct history *history, uint32_t number, struct
 static struct past past_of(const struct history *history, const struct node_record *node,
                            enum token_kind kind, const struct token *token)
 {
-    struct past past = {0};
+    struct past past = {};
 
     for (size_t i = 0; i < token->count; i++) {
         uint32_t author = author_of(history, &token->entries[i]);
@@ -139,7 +139,7 @@ static void narrow_past(struct checker *checker, unsigned number, uint32_t writt
     const struct node_record *node = &checker->nodes[number];
     struct history *history = &checker->history;
     struct history_event *event = &history->events[written];
-    struct past past = {0};
+    struct past past = {};
     char texts[2][HISTORY_TEXT_MAX];
 
     add_with_past(history, event->before, &past.least);
@@ -191,9 +191,9 @@ static void check_replaced(struct checker *checker, unsigned number,
         bool replaces = history_replaces(event, other);
 
         checker->stats.checks++;
-        if (shown != NULL ? checker_token_names(checker, shown, other)
-                          : counts_include(&known->least, other)) {
-            if (!replaces && (shown != NULL ||
+        if (shown != nullptr ? checker_token_names(checker, shown, other)
+                             : counts_include(&known->least, other)) {
+            if (!replaces && (shown != nullptr ||
                               !history_is_contested(&checker->history, other->author, other->seq)))
                 checker_report_pair(
                     checker, number,
@@ -201,7 +201,7 @@ static void check_replaced(struct checker *checker, unsigned number,
                     other);
         } else if (replaces &&
                    (!counts_include(&known->most, other) ||
-                    (shown != NULL && !has_new_cut && checker_is_sibling(&writes, i))) &&
+                    (shown != nullptr && !has_new_cut && checker_is_sibling(&writes, i))) &&
                    !checker_may_forget(checker, number, &writes, i) &&
                    (!is_full || checker_is_sibling(&writes, i))) {
             checker_report_pair(
@@ -229,7 +229,7 @@ static void check_condition(struct checker *checker, unsigned number,
         const struct history_event *other = writes.events[i];
 
         checker->stats.checks++;
-        if (other->payload != NULL && !checker_may_forget(checker, number, &writes, i) &&
+        if (other->payload != nullptr && !checker_may_forget(checker, number, &writes, i) &&
             checker_is_sibling(&writes, i) != checker_token_names(checker, shown, other))
             checker_report_pair(checker, number,
                                 "writes an event whose condition the second breaks", event, other);
@@ -247,7 +247,7 @@ static void check_late(struct checker *checker, unsigned number, const struct hi
                        const struct checker_request *request)
 {
     const struct node_record *node = &checker->nodes[number];
-    struct past known = {0};
+    struct past known = {};
 
     counts_copy(&known.least, request->held);
     for (uint32_t i = 0; i < checker->history.author_count; i++) {
@@ -255,7 +255,7 @@ static void check_late(struct checker *checker, unsigned number, const struct hi
             counts_set(&known.least, i, counts_get(&node->have, i));
     }
     counts_copy(&known.most, request->was_held_back ? &known.least : &node->have);
-    check_replaced(checker, number, event, NULL, &known, true);
+    check_replaced(checker, number, event, nullptr, &known, true);
     past_clear(&known);
 }
 
@@ -272,17 +272,17 @@ static void check_seen(struct checker *checker, unsigned number, uint32_t writte
     struct past context = past_of(history, node, TOKEN_CONTEXT, &shown);
     const struct past held = {node->have, node->have};
 
-    if (publication->seen != NULL)
+    if (publication->seen != nullptr)
         narrow_past(checker, number, written, &cursor, &context);
     if (publication->condition != GOSSIP_ALWAYS)
         check_condition(checker, number, event, &shown);
-    if (publication->context != NULL)
+    if (publication->context != nullptr)
         check_replaced(checker, number, event, &shown, &context, false);
-    else if (request->held != NULL)
+    else if (request->held != nullptr)
         check_late(checker, number, event, request);
-    else if (event->key != NULL)
-        check_replaced(checker, number, event, NULL, publication->seen != NULL ? &cursor : &held,
-                       false);
+    else if (event->key != nullptr)
+        check_replaced(checker, number, event, nullptr,
+                       publication->seen != nullptr ? &cursor : &held, false);
     token_clear(&seen);
     token_clear(&shown);
     past_clear(&cursor);
@@ -312,7 +312,7 @@ static uint64_t ttl_of(const struct history_event *event)
 {
     struct frame frame;
 
-    return event->payload != NULL && frame_read(event->body, event->size, &frame)
+    return event->payload != nullptr && frame_read(event->body, event->size, &frame)
                ? frame_ttl_ms(&frame)
                : 0;
 }
@@ -328,7 +328,7 @@ static void check_expiry(struct checker *checker, unsigned number,
     struct event_list writes;
 
     checker->stats.checks++;
-    if (ttl_of(value) == 0 || event->payload != NULL || !history_has_key(event, value->key) ||
+    if (ttl_of(value) == 0 || event->payload != nullptr || !history_has_key(event, value->key) ||
         !history_replaces(event, value)) {
         checker_report_pair(checker, number, "writes an event that does not end the second's ttl",
                             event, value);
@@ -338,7 +338,7 @@ static void check_expiry(struct checker *checker, unsigned number,
     for (size_t i = 0; i < writes.count; i++) {
         const struct history_event *other = writes.events[i];
 
-        if (other != value && other->payload != NULL && history_replaces(event, other) &&
+        if (other != value && other->payload != nullptr && history_replaces(event, other) &&
             checker_is_sibling(&writes, i) && !checker_may_forget(checker, number, &writes, i))
             checker_report_pair(checker, number, "deletes the second with a value that has expired",
                                 event, other);
@@ -354,22 +354,22 @@ void checker_check_request(struct checker *checker, unsigned number, uint32_t wr
     struct history_event *event = &checker->history.events[written];
     char text[HISTORY_TEXT_MAX];
 
-    event->is_apart = publication == NULL || publication->received_by > 0;
-    if (publication == NULL) {
+    event->is_apart = publication == nullptr || publication->received_by > 0;
+    if (publication == nullptr) {
         check_expiry(checker, number, event, request.expired);
         return;
     }
-    checker->stats.puts += publication->key != NULL && !publication->deletes;
+    checker->stats.puts += publication->key != nullptr && !publication->deletes;
     checker->stats.deletes += publication->deletes;
-    checker->stats.with_context += publication->context != NULL;
+    checker->stats.with_context += publication->context != nullptr;
     checker->stats.with_condition += publication->condition != GOSSIP_ALWAYS;
-    checker->stats.with_seen += publication->seen != NULL;
+    checker->stats.with_seen += publication->seen != nullptr;
     checker->stats.with_beside += event->beside_count > 0;
     checker->stats.additions += publication->adds != 0;
     if (!(publication->adds ? history_note_addition(&checker->history, event, publication)
                             : history_has_key(event, publication->key)) ||
         ttl_of(event) != publication->ttl_ms ||
-        (event->key != NULL && publication->deletes != (event->payload == NULL)))
+        (event->key != nullptr && publication->deletes != (event->payload == nullptr)))
         checker_report(checker, INVARIANT_VALUES,
                        "n%u writes another put or delete than it was asked to\n  %s", number + 1,
                        checker_event_text(checker, written, text));
@@ -424,7 +424,7 @@ static bool may_have_changed(struct checker *checker, unsigned number,
 
         named += is_named;
         if (publication->condition == GOSSIP_IF_ABSENT)
-            has_changed = writes.events[i]->payload != NULL;
+            has_changed = writes.events[i]->payload != nullptr;
         else
             has_changed = is_named != checker_is_sibling(&writes, i) ||
                           checker_is_below(node, writes.events[i]);
@@ -441,8 +441,8 @@ void checker_refused(struct checker *checker, unsigned number,
 {
     bool is_conditional = publication->condition != GOSSIP_ALWAYS;
     bool needs_index =
-        is_conditional ||
-        (publication->key != NULL && (publication->seen != NULL || publication->context != NULL));
+        is_conditional || (publication->key != nullptr &&
+                           (publication->seen != nullptr || publication->context != nullptr));
     char key[GOSSIP_VALUE_KEY_MAX + 2];
     bool has_reason;
 
@@ -474,7 +474,7 @@ void checker_refused(struct checker *checker, unsigned number,
     case GOSSIP_ERR_PERMISSION:
         snprintf(key, sizeof(key), "%s%s", publication->key ? publication->key : "",
                  publication->adds ? "/" : "");
-        has_reason = !checker_may_write(checker, number, publication->key ? key : NULL);
+        has_reason = !checker_may_write(checker, number, publication->key ? key : nullptr);
         break;
     case GOSSIP_ERR_INVALID:
         has_reason = has_foreign_context(checker, number, publication);
@@ -493,7 +493,7 @@ void checker_read_cursor(struct checker *checker, unsigned number, const char *c
     const struct node_record *node = &checker->nodes[number];
     const struct history *history = &checker->history;
     struct token token = checker_token(checker, number, TOKEN_CURSOR, cursor);
-    struct counts covered = {0};
+    struct counts covered = {};
     char text[HISTORY_TEXT_MAX];
 
     checker->stats.checks++;

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { PRUNED_MAX = 1 << 24 }; /* No world has so many deliveries at one node. */
+constexpr int PRUNED_MAX = 1 << 24; /* No world has so many deliveries at one node. */
 
 /* A pass over all that a store holds. */
 struct walk {
@@ -31,7 +31,7 @@ static int walk_record(void *context, const struct gossip_record *record)
     struct node_record *node = &walk->checker->nodes[walk->number];
 
     checker_learn_member(walk->checker, walk->number, record, false);
-    if (record->kind == GOSSIP_RECORD_META && record->as.meta.bytes == NULL) {
+    if (record->kind == GOSSIP_RECORD_META && record->as.meta.bytes == nullptr) {
         if (strcmp(record->as.meta.name, "boot") == 0)
             walk->boot = record->as.meta.number;
         if (strcmp(record->as.meta.name, "stage") == 0)
@@ -41,7 +41,7 @@ static int walk_record(void *context, const struct gossip_record *record)
         if (strcmp(record->as.meta.name, "hlc") == 0)
             walk->hlc = record->as.meta.number;
     }
-    if (record->kind == GOSSIP_RECORD_META && record->as.meta.bytes != NULL &&
+    if (record->kind == GOSSIP_RECORD_META && record->as.meta.bytes != nullptr &&
         strcmp(record->as.meta.name, "epoch") == 0 && record->as.meta.size == GOSSIP_EPOCH_SIZE) {
         memcpy(node->epoch, record->as.meta.bytes, GOSSIP_EPOCH_SIZE);
         node->has_epoch = true;
@@ -175,7 +175,7 @@ static int walk_store(struct walk *walk, struct gossip_store *store)
     checker->nodes[walk->number].is_filled = false;
     error = store->ops->load(store, walk_record, walk);
     struct node_record *node = &checker->nodes[walk->number];
-    struct floor_marks marks = {0};
+    struct floor_marks marks = {};
 
     if (node->dropping != 0 && !walk->is_anew && is_closed(walk, node->dropping - 1))
         checker_drop_branch(checker, node);
@@ -183,7 +183,7 @@ static int walk_store(struct walk *walk, struct gossip_store *store)
     if (error >= 0 && checker->violation.invariant == INVARIANT_NONE)
         error = checker_load_floors(checker, walk->number, &walk->floors, walk->is_anew);
     /* A recovery that loses the floor leaves its marks, and the node ignores them. */
-    if (error >= 0 && walk->is_anew && !counts_equal(&walk->floors, &(struct counts){0}))
+    if (error >= 0 && walk->is_anew && !counts_equal(&walk->floors, &(struct counts){}))
         error = checker_read_marks(node->table, &marks);
     counts_copy(&walk->have, &walk->floors);
     if (error >= 0 && checker->violation.invariant == INVARIANT_NONE)

@@ -30,7 +30,7 @@ void checker_report_pair(struct checker *checker, unsigned number, const char *w
 struct event_list checker_writes_of(const struct checker *checker, unsigned number, const char *key)
 {
     const struct node_record *node = &checker->nodes[number];
-    struct event_list writes = {0};
+    struct event_list writes = {};
 
     for (uint32_t i = 0; i < checker->history.event_count; i++) {
         const struct history_event *event = &checker->history.events[i];
@@ -58,7 +58,7 @@ bool checker_may_forget(const struct checker *checker, unsigned number,
     const struct history_event *event = writes->events[place];
 
     return checker_is_below(&checker->nodes[number], event) &&
-           (event->payload == NULL || !checker_is_sibling(writes, place) ||
+           (event->payload == nullptr || !checker_is_sibling(writes, place) ||
             checker_may_lack(checker, number, event));
 }
 
@@ -80,7 +80,7 @@ static struct event_list siblings_of(const struct checker *checker, unsigned num
                                      const char *key)
 {
     struct event_list writes = checker_writes_of(checker, number, key);
-    struct event_list siblings = {0};
+    struct event_list siblings = {};
 
     for (size_t i = 0; i < writes.count; i++) {
         const struct history_event *event = writes.events[i];
@@ -100,13 +100,13 @@ static struct event_list siblings_of(const struct checker *checker, unsigned num
 /* The least key with this prefix after the key after; NULL: there is none. */
 static const char *next_key(const struct history *history, const char *prefix, const char *after)
 {
-    const char *least = NULL;
+    const char *least = nullptr;
 
     for (size_t i = 0; i < history->event_count; i++) {
         const char *key = history->events[i].key;
 
-        if (key != NULL && strncmp(key, prefix, strlen(prefix)) == 0 && strcmp(key, after) > 0 &&
-            (least == NULL || strcmp(key, least) < 0))
+        if (key != nullptr && strncmp(key, prefix, strlen(prefix)) == 0 && strcmp(key, after) > 0 &&
+            (least == nullptr || strcmp(key, least) < 0))
             least = key;
     }
     return least;
@@ -121,7 +121,7 @@ static void check_context(struct checker *checker, unsigned number, const char *
     for (size_t i = 0; i < siblings->count; i++)
         named += checker_token_names(checker, &token, siblings->events[i]);
     checker->stats.checks++;
-    if (context == NULL || named != siblings->count || token.count != named)
+    if (context == nullptr || named != siblings->count || token.count != named)
         checker_report(checker, INVARIANT_VALUES,
                        "n%u gives a context of %zu events that names %zu of the key's %zu siblings",
                        number + 1, token.count, named, siblings->count);
@@ -147,7 +147,7 @@ static int remove_pruned(struct checker *checker, unsigned number, struct event_
         const struct history_event *event = siblings->events[i];
         int stays = 1;
 
-        if (event->payload == NULL && checker_is_below(&checker->nodes[number], event))
+        if (event->payload == nullptr && checker_is_below(&checker->nodes[number], event))
             continue;
         if (checker_may_lack(checker, number, event))
             stays = checker_is_kept(checker, checker->nodes[number].table, event);
@@ -170,13 +170,13 @@ static int read_key(struct checker *checker, unsigned number, const struct gossi
     int found = remove_pruned(checker, number, &siblings);
 
     for (size_t i = 0; i < siblings.count; i++)
-        puts += siblings.events[i]->payload != NULL;
+        puts += siblings.events[i]->payload != nullptr;
     for (size_t i = 0; i < siblings.count && found >= 0; i++) {
         const struct history_event *event = siblings.events[i];
         struct gossip_value value = {.size = sizeof(value)};
         char text[HISTORY_TEXT_MAX];
 
-        if (event->payload == NULL && !query->with_deletes)
+        if (event->payload == nullptr && !query->with_deletes)
             continue;
         checker->stats.checks++;
         found = gossip_values_next(values, &value);
@@ -202,13 +202,13 @@ int checker_read_values(struct checker *checker, unsigned number, const struct g
                         struct gossip_values *values)
 {
     struct gossip_value value = {.size = sizeof(value)};
-    const char *key = query->after == NULL ? "" : query->after;
+    const char *key = query->after == nullptr ? "" : query->after;
     int result = GOSSIP_OK;
 
     if (query->match == GOSSIP_MATCH_KEY)
         result = read_key(checker, number, query, query->key, values);
     while (query->match == GOSSIP_MATCH_PREFIX && result >= 0 &&
-           (key = next_key(&checker->history, query->key, key)) != NULL)
+           (key = next_key(&checker->history, query->key, key)) != nullptr)
         result = read_key(checker, number, query, key, values);
     if (result >= 0)
         result = gossip_values_next(values, &value);
@@ -222,14 +222,14 @@ int checker_read_values(struct checker *checker, unsigned number, const struct g
 
 const uint8_t *checker_original_hash(const struct history_event *event)
 {
-    return event->supersedes != NULL ? event->supersedes : event->hash;
+    return event->supersedes != nullptr ? event->supersedes : event->hash;
 }
 
 /* The original of event and all its copies, as far as they were written before end. */
 static struct event_list issues_of(const struct history *history, const struct history_event *event,
                                    const struct history_event *end)
 {
-    struct event_list issues = {0};
+    struct event_list issues = {};
 
     for (const struct history_event *other = history->events; other < end; other++) {
         if (!other->is_void && memcmp(checker_original_hash(other), checker_original_hash(event),
@@ -322,7 +322,7 @@ static bool may_lose_key(const struct checker *checker, unsigned number,
     struct event_list siblings;
 
     for (size_t i = 0; i < issues->count; i++) {
-        if (issues->events[i]->key == NULL)
+        if (issues->events[i]->key == nullptr)
             return true;
     }
     siblings = siblings_of(checker, number, issues->events[0]->key);
@@ -333,17 +333,17 @@ static bool may_lose_key(const struct checker *checker, unsigned number,
 void checker_check_copy(struct checker *checker, unsigned number, const struct history_event *copy)
 {
     struct event_list issues = issues_of(&checker->history, copy, copy);
-    const struct history_event *original = issues.count > 0 ? issues.events[0] : NULL;
+    const struct history_event *original = issues.count > 0 ? issues.events[0] : nullptr;
     bool is_replaced;
 
-    if (original != NULL &&
-        (copy->kind == GOSSIP_EVENT_APPLICATION) == (original->key != NULL && copy->key == NULL))
+    if (original != nullptr && (copy->kind == GOSSIP_EVENT_APPLICATION) ==
+                                   (original->key != nullptr && copy->key == nullptr))
         checker_report_pair(
             checker, number,
             "writes a copy of the wrong kind: readers must skip it exactly if it has lost its key",
             copy, original);
-    if (original == NULL || original->key == NULL) {
-        if (copy->key != NULL)
+    if (original == nullptr || original->key == nullptr) {
+        if (copy->key != nullptr)
             checker_report(checker, INVARIANT_VALUES,
                            "n%u writes a copy of a put or delete that nobody wrote", number + 1);
         free(issues.events);
@@ -351,16 +351,16 @@ void checker_check_copy(struct checker *checker, unsigned number, const struct h
     }
     is_replaced = checker_judge_copy(checker, number, (uint32_t)(copy - checker->history.events));
     checker->stats.checks++;
-    checker->stats.reissued_puts += copy->key != NULL && copy->payload != NULL;
-    checker->stats.reissued_deletes += copy->key != NULL && copy->payload == NULL;
-    checker->stats.keys_lost += copy->key == NULL;
+    checker->stats.reissued_puts += copy->key != nullptr && copy->payload != nullptr;
+    checker->stats.reissued_deletes += copy->key != nullptr && copy->payload == nullptr;
+    checker->stats.keys_lost += copy->key == nullptr;
     if (!history_has_payload(copy, original->payload, original->payload_size) ||
-        (copy->key == NULL ? !is_replaced && !may_lose_key(checker, number, &issues)
-                           : !history_has_key(original, copy->key)))
+        (copy->key == nullptr ? !is_replaced && !may_lose_key(checker, number, &issues)
+                              : !history_has_key(original, copy->key)))
         checker_report_pair(checker, number,
                             "writes a copy with another key or payload than its original", copy,
                             original);
-    else if (copy->key != NULL)
+    else if (copy->key != nullptr)
         check_replaced(checker, number, copy, &issues);
     free(issues.events);
 }

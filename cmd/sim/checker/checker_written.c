@@ -148,7 +148,7 @@ uint32_t checker_create_event(struct checker *checker, unsigned number, uint32_t
     char other_text[HISTORY_TEXT_MAX];
     char dot[DOT_TEXT];
     uint32_t before = checker_held_event(node, author, record->seq - 1);
-    struct counts truth = {0};
+    struct counts truth = {};
     uint32_t event;
     uint32_t other;
 
@@ -171,14 +171,14 @@ uint32_t checker_create_event(struct checker *checker, unsigned number, uint32_t
     checker->stats.forks += history->events[event].other != HISTORY_NONE ||
                             history_find(history, author, record->seq) != event;
     checker->stats.left += history->events[event].kind == GOSSIP_EVENT_LEAVE;
-    checker->stats.reissued += history->events[event].supersedes != NULL;
+    checker->stats.reissued += history->events[event].supersedes != nullptr;
     if (before != HISTORY_NONE && history->events[before].hlc >= history->events[event].hlc)
         checker_report(checker, INVARIANT_MONOTONIC,
                        "n%u writes %s with stamp %" PRIx64 " after stamp %" PRIx64, number + 1, dot,
                        history->events[event].hlc, history->events[before].hlc);
     check_stamp(checker, number, event);
     check_opening(checker, number, event);
-    if (history->events[event].supersedes != NULL)
+    if (history->events[event].supersedes != nullptr)
         checker_check_copy(checker, number, &history->events[event]);
     else
         checker_check_request(checker, number, event,
@@ -216,8 +216,8 @@ uint32_t checker_wrote(struct checker *checker, uint32_t author, uint32_t before
                        const struct gossip_event_record *record)
 {
     struct history *history = &checker->history;
-    struct event_set past = {0};
-    struct counts truth = {0};
+    struct event_set past = {};
+    struct counts truth = {};
     char reason[HISTORY_TEXT_MAX];
     uint32_t event;
 

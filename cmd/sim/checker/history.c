@@ -12,7 +12,7 @@
 #include "gossip/base/splitmix.h"
 #include "gossip/gossip.h"
 
-enum { SAMPLED_PAIRS = 512 };
+constexpr int SAMPLED_PAIRS = 512;
 
 bool counts_include(const struct counts *counts, const struct history_event *event)
 {
@@ -22,16 +22,16 @@ bool counts_include(const struct counts *counts, const struct history_event *eve
 static void clear_event(struct history_event *event)
 {
     free(event->body);
-    event->body = NULL;
-    event->supersedes = NULL;
-    event->payload = NULL;
+    event->body = nullptr;
+    event->supersedes = nullptr;
+    event->payload = nullptr;
     free(event->key);
-    event->key = NULL;
+    event->key = nullptr;
     free(event->beside);
-    event->beside = NULL;
+    event->beside = nullptr;
     if (event->owns_mentions)
         free(event->mentions);
-    event->mentions = NULL;
+    event->mentions = nullptr;
     event->owns_mentions = false;
     event_set_clear(&event->past);
     counts_clear(&event->truth);
@@ -47,7 +47,7 @@ void history_clear(struct history *history)
     free(history->authors);
     free(history->events);
     free(history->leavers);
-    *history = (struct history){0};
+    *history = (struct history){};
 }
 
 uint32_t history_find_author(const struct history *history, const uint8_t id[GOSSIP_ID_SIZE])
@@ -121,7 +121,7 @@ static bool read_claims(struct history *history, const struct frame *frame,
     while (frame_next(&entries, &entry)) {
         uint32_t named;
 
-        if (entry.id == NULL) {
+        if (entry.id == nullptr) {
             if (entry.mention == 0 || entry.mention > event->mention_count) {
                 snprintf(ret_reason, HISTORY_TEXT_MAX,
                          "it names its mention %" PRIu64 " and has made %zu", entry.mention,
@@ -198,12 +198,13 @@ static void read_fields(const struct frame *frame, struct history_event *event)
 
 bool history_has_key(const struct history_event *event, const char *key)
 {
-    return event->key == NULL || key == NULL ? event->key == key : strcmp(event->key, key) == 0;
+    return event->key == nullptr || key == nullptr ? event->key == key
+                                                   : strcmp(event->key, key) == 0;
 }
 
 bool history_has_payload(const struct history_event *event, const void *payload, size_t size)
 {
-    if (event->payload == NULL || payload == NULL)
+    if (event->payload == nullptr || payload == nullptr)
         return event->payload == payload;
     return event->payload_size == size && memcmp(event->payload, payload, size) == 0;
 }

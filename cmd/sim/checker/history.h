@@ -21,12 +21,10 @@
 #include "gossip/store.h"
 #include "gossip/values.h"
 
-enum {
-    /* So many events have their past as a bit set; of later ones only the counts by author are
-     * kept, and pairs are sampled. */
-    HISTORY_EXACT = 10000,
-    HISTORY_TEXT_MAX = 1024,
-};
+/* So many events have their past as a bit set; of later ones only the counts by author are
+ * kept, and pairs are sampled. */
+constexpr int HISTORY_EXACT = 10000;
+constexpr int HISTORY_TEXT_MAX = 1024;
 
 #define HISTORY_NONE EVENT_SET_NONE
 

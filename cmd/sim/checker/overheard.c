@@ -14,9 +14,7 @@
 #include "gossip/base/bytes.h"
 #include "gossip/members/route.h"
 
-enum {
-    BOX_NONCE_OFFSET = GOSSIP_BOX_HEADER_SIZE - GOSSIP_BOX_NONCE_SIZE,
-};
+constexpr int BOX_NONCE_OFFSET = GOSSIP_BOX_HEADER_SIZE - GOSSIP_BOX_NONCE_SIZE;
 
 struct overheard {
     struct checker *checker;
@@ -174,7 +172,7 @@ static void check_digest_entries(struct overheard *overheard, const uint8_t *exc
 {
     struct reader reader = {entries->data, entries->size, 0, false};
     struct digest_entry entry;
-    const uint8_t *before = NULL;
+    const uint8_t *before = nullptr;
 
     while (digest_entry_read(&reader, before, &entry)) {
         check_digest_entry(overheard, exchange, &entry);
@@ -234,7 +232,7 @@ static void hear_tree(struct overheard *overheard, const uint8_t *data, size_t s
     }
     check_digest_entries(overheard, tree.exchange, &tree.authors);
     reader = (struct reader){tree.ranges.data, tree.ranges.size, 0, false};
-    while (digest_range_read(&reader, NULL, &range))
+    while (digest_range_read(&reader, nullptr, &range))
         check_digest_entries(overheard, tree.exchange, &range.entries);
 }
 
@@ -312,11 +310,11 @@ static void hear_run(struct overheard *overheard, const struct wire_run_part *ru
     }
     if (run->first > 1)
         previous = history->events[checker_held_event(node, author, run->first - 1)].hash;
-    if (run->previous != NULL && memcmp(run->previous, previous, GOSSIP_HASH_SIZE) != 0)
+    if (run->previous != nullptr && memcmp(run->previous, previous, GOSSIP_HASH_SIZE) != 0)
         checker_report(checker, INVARIANT_BYTES, "a %s shows another hash for the event before %s",
                        where(overheard, text), dot);
     checker->stats.checks++;
-    if (run->seal != NULL &&
+    if (run->seal != nullptr &&
         !seal_verify(checker->crypto,
                      history->events[checker_held_event(node, author, run->last)].hash,
                      checker->nodes[history->authors[author].node].identity->key, run->seal))
@@ -379,7 +377,7 @@ static void hear_message(struct overheard *overheard, const uint8_t *plain, size
             break;
         plain += ROUTE_SIZE;
         size -= ROUTE_SIZE;
-        __attribute__((fallthrough));
+        [[fallthrough]];
     case MESSAGE_PART:
         overheard->kind = "part";
         if (!wire_decode_part(&checker->arena, plain + 1, size - 1, &part))
@@ -432,7 +430,7 @@ static void hear_box(struct overheard *overheard, const struct gossip_datagram *
     if (to == UINT_MAX ||
         memcmp(checker->nodes[to].identity->node, header.receiver, GOSSIP_ID_SIZE) != 0) {
         for (to = 0; to < checker->node_max; to++) {
-            if (checker->nodes[to].identity != NULL &&
+            if (checker->nodes[to].identity != nullptr &&
                 memcmp(checker->nodes[to].identity->node, header.receiver, GOSSIP_ID_SIZE) == 0)
                 break;
         }
@@ -525,7 +523,7 @@ void checker_sent(struct checker *checker, unsigned from, unsigned to,
         return;
     if (datagram->size > GOSSIP_DATAGRAM_MAX) {
         checker_report(checker, INVARIANT_BOUNDS, "a %s is longer than %d bytes",
-                       where(&overheard, text), (int)GOSSIP_DATAGRAM_MAX);
+                       where(&overheard, text), GOSSIP_DATAGRAM_MAX);
         return;
     }
     if (datagram_kind(datagram->data, datagram->size, &kind) != GOSSIP_DATAGRAM_ACCEPTED) {

@@ -13,7 +13,7 @@
 #include "gossip/clocks/hlc.h"
 #include "gossip/library/handle.h"
 
-enum { RELATIONS_AT_ONCE = 4 };
+constexpr int RELATIONS_AT_ONCE = 4;
 
 static bool is_above_pending(size_t count, size_t bytes)
 {
@@ -31,7 +31,7 @@ static bool holds_too_much(const struct gossip_node *node)
     if (!is_above_pending(held->count, held->bytes))
         return is_above;
     for (uint32_t i = held_next(held, 0); i != NO_AUTHOR && !is_above; i = held_next(held, i + 1)) {
-        struct held_amount sum = {0};
+        struct held_amount sum = {};
 
         for (uint32_t j = i; j != NO_AUTHOR; j = held_next(held, j + 1)) {
             const struct author *author = node->authors.items[j];
@@ -121,7 +121,7 @@ static uint64_t next_answered(const struct checker *checker, const struct node_r
         if (event->is_apart || (seq < below && event_set_has(&node->regained, number)))
             continue;
         if (event->kind == GOSSIP_EVENT_LEAVE ||
-            (event->kind == GOSSIP_EVENT_APPLICATION && event->supersedes == NULL))
+            (event->kind == GOSSIP_EVENT_APPLICATION && event->supersedes == nullptr))
             break;
     }
     return seq;
@@ -171,8 +171,8 @@ static void check_state(struct checker *checker, unsigned number, struct gossip 
                        " bytes; %d and %d for each key and for unasked events, %d "
                        "bytes of memory for all, and %d and %d for runs are allowed",
                        number + 1, stats.held_events, stats.held_bytes, stats.runs_held,
-                       stats.runs_bytes, (int)GOSSIP_PENDING_EVENTS, (int)GOSSIP_PENDING_BYTES,
-                       (int)HELD_MEMORY_MAX, (int)GOSSIP_RUNS_HELD, (int)GOSSIP_RUNS_BYTES);
+                       stats.runs_bytes, GOSSIP_PENDING_EVENTS, GOSSIP_PENDING_BYTES,
+                       HELD_MEMORY_MAX, GOSSIP_RUNS_HELD, GOSSIP_RUNS_BYTES);
 }
 
 void checker_stepped(struct checker *checker, unsigned number, struct gossip *gossip)
@@ -336,7 +336,7 @@ void checker_popped(struct checker *checker, unsigned number, const struct gossi
     struct node_record *node = &checker->nodes[number];
     struct history *history = &checker->history;
     struct history_event *event;
-    struct counts clock = {0};
+    struct counts clock = {};
     char text[HISTORY_TEXT_MAX];
     char clock_text[HISTORY_TEXT_MAX];
 
@@ -605,7 +605,7 @@ void checker_read_log(struct checker *checker, unsigned number, struct gossip *g
 {
     struct node_record *node = &checker->nodes[number];
     struct history *history = &checker->history;
-    struct counts shown = {0};
+    struct counts shown = {};
     struct gossip_event event;
     struct gossip_log *log;
     size_t count = 0;
@@ -655,7 +655,7 @@ void checker_read_log(struct checker *checker, unsigned number, struct gossip *g
 void checker_verify(struct checker *checker, unsigned number, struct gossip *gossip)
 {
     struct faults faults = {checker, number};
-    int error = gossip_verify(gossip, report_fault, &faults, NULL);
+    int error = gossip_verify(gossip, report_fault, &faults, nullptr);
 
     if (error < 0)
         checker_report(checker, INVARIANT_BYTES, "n%u cannot be verified: %s", number + 1,
@@ -666,7 +666,7 @@ void checker_examine(struct checker *checker, unsigned number, struct gossip *go
                      struct gossip_store *store)
 {
     const struct node_record *node = &checker->nodes[number];
-    int error = store == NULL ? GOSSIP_OK : checker_compare(checker, number, store);
+    int error = store == nullptr ? GOSSIP_OK : checker_compare(checker, number, store);
 
     if (error < 0)
         checker_report(checker, INVARIANT_BOUNDS, "what n%u has stored cannot be read: %s: %s",
@@ -776,13 +776,13 @@ bool checker_has_writer(const struct checker *checker, const unsigned *nodes, si
 unsigned checker_count_copies(const struct checker *checker, const struct node_record *node,
                               const struct history_event *event)
 {
-    const uint8_t *original = event->supersedes != NULL ? event->supersedes : event->hash;
+    const uint8_t *original = event->supersedes != nullptr ? event->supersedes : event->hash;
     unsigned count = 0;
 
     for (uint32_t i = 0; i < checker->history.event_count; i++) {
         const struct history_event *copy = &checker->history.events[i];
 
-        count += copy->supersedes != NULL && event_set_has(&node->delivered, i) &&
+        count += copy->supersedes != nullptr && event_set_has(&node->delivered, i) &&
                  memcmp(copy->supersedes, original, GOSSIP_HASH_SIZE) == 0 &&
                  !checker_is_cut(node, copy->author, copy->seq);
     }
@@ -805,7 +805,7 @@ static bool has_left_no_value(const struct history *history, const struct node_r
                               uint32_t number)
 {
     const struct history_event *event = &history->events[number];
-    bool is_value = event->key != NULL && event->payload != NULL;
+    bool is_value = event->key != nullptr && event->payload != nullptr;
 
     for (uint32_t i = number + 1; i < history->event_count && is_value; i++)
         is_value = !(event_set_has(&node->delivered, i) &&
@@ -828,7 +828,7 @@ void checker_reissues(struct checker *checker, const unsigned *nodes, size_t cou
             unsigned issues;
 
             if (!event_set_has(&node->delivered, j) ||
-                (event->kind != GOSSIP_EVENT_APPLICATION && event->supersedes == NULL) ||
+                (event->kind != GOSSIP_EVENT_APPLICATION && event->supersedes == nullptr) ||
                 !checker_is_cut(node, event->author, event->seq) ||
                 !checker_has_writer(checker, nodes, count, event->author))
                 continue;

@@ -109,7 +109,7 @@ struct detection detection_take(const struct journal *journal, const struct scri
         if (entry->kind == JOURNAL_STARTED || entry->kind == JOURNAL_RESUMED) {
             node_set_add(&watch->running, entry->node);
             watch->nodes[entry->node].since_ms = entry->time_ms;
-            watch->nodes[entry->node].unaware = (struct node_set){0};
+            watch->nodes[entry->node].unaware = (struct node_set){};
         } else if (entry->kind == JOURNAL_ENDED || entry->kind == JOURNAL_PAUSED) {
             see_halt(watch, entry);
         } else if (entry->kind == JOURNAL_SILENT) {

@@ -22,7 +22,7 @@ enum latency_group {
     LATENCY_GROUPS,
 };
 
-enum { FIGURES_HEALS_MAX = 100 };
+constexpr int FIGURES_HEALS_MAX = 100;
 
 struct heal {
     uint64_t time_ms;

@@ -18,7 +18,7 @@ void journal_add_node(struct journal *journal)
 {
     size_t capacity = journal->node_count;
 
-    *ROOM_ADD(journal->nodes, journal->node_count, capacity) = (struct journal_node){0};
+    *ROOM_ADD(journal->nodes, journal->node_count, capacity) = (struct journal_node){};
 }
 
 static void destroy_network(struct journal_network *network)
@@ -68,7 +68,7 @@ void journal_clear(struct journal *journal)
     free(journal->events);
     free(journal->authors);
     free(journal->nodes);
-    *journal = (struct journal){0};
+    *journal = (struct journal){};
 }
 
 static struct journal_entry *add(struct journal *journal, enum journal_kind kind, uint64_t time_ms,
@@ -216,7 +216,7 @@ static uint32_t add_event(struct journal *journal, uint64_t time_ms,
     *event = (struct journal_event){.author = number,
                                     .seq = shown->seq,
                                     .node = shown->author_node,
-                                    .is_reissue = shown->supersedes != NULL,
+                                    .is_reissue = shown->supersedes != nullptr,
                                     .is_payload = shown->is_payload,
                                     .deletes = shown->is_payload && !shown->data,
                                     .time_ms = time_ms,
@@ -292,7 +292,7 @@ static bool covers(const struct journal *journal, const struct counts *a, const 
 static bool has_causes(const struct journal *journal, const struct counts *seen,
                        const struct journal_event *event)
 {
-    struct counts causes = {0};
+    struct counts causes = {};
     bool has;
 
     counts_copy(&causes, event->is_published ? &event->past : &event->clock);
@@ -376,7 +376,7 @@ void journal_ended(struct journal *journal, uint64_t time_ms, unsigned line, uns
     entry->text = room_string(text);
     journal->nodes[node].is_up = false;
     journal->nodes[node].is_paused = false;
-    journal->nodes[node].silent = (struct node_set){0};
+    journal->nodes[node].silent = (struct node_set){};
     journal->nodes[node].code = code;
     journal->nodes[node].ended_by_itself = line == 0;
     journal->version++;
@@ -407,7 +407,7 @@ struct journal_state *journal_new_state(struct journal *journal, unsigned node)
 
     text_clear(&state->unready);
     text_clear(&state->problems);
-    *state = (struct journal_state){0};
+    *state = (struct journal_state){};
     return state;
 }
 
@@ -607,7 +607,7 @@ bool journal_deed(const struct journal_entry *entry, const struct script *script
     if (statement)
         *ret_deed = (struct deed){.index = (size_t)(statement - script->statements),
                                   .nodes = statement->nodes};
-    return statement != NULL;
+    return statement != nullptr;
 }
 
 enum process journal_process(const struct journal *journal, unsigned node)

@@ -13,11 +13,9 @@
 #include "cmd/sim/judge/figures.h"
 #include "gossip/gossip.h"
 
-enum {
-    LINE_MAX_BYTES = 1024,
-    SHOWN_MAX = 8,       /* Faults to show; the others are only counted. */
-    PAIRS_EVENTS = 4000, /* Pairs are counted for at most so many events. */
-};
+constexpr int LINE_MAX_BYTES = 1024;
+constexpr int SHOWN_MAX = 8;       /* Faults to show; the others are only counted. */
+constexpr int PAIRS_EVENTS = 4000; /* Pairs are counted for at most so many events. */
 
 struct bench {
     const struct journal *journal;
@@ -67,7 +65,7 @@ struct line {
 static struct line event_text(const struct bench *bench, uint32_t index)
 {
     const struct journal_event *event = &bench->journal->events[index];
-    struct text escaped = {0};
+    struct text escaped = {};
     struct line line;
     char dot[64];
 
@@ -121,7 +119,7 @@ static void require_up(struct bench *bench)
 /* Those asked nodes that have shown event. */
 static struct node_set holders(const struct bench *bench, uint32_t event)
 {
-    struct node_set nodes = {0};
+    struct node_set nodes = {};
 
     for (unsigned i = 0; i < bench->journal->node_count; i++)
         if (is_asked(bench, i) && event_set_has(&bench->journal->nodes[i].shown, event))
@@ -190,7 +188,7 @@ static void tell_groups(struct bench *bench)
 {
     const struct journal *journal = bench->journal;
     struct node_set *groups = room_new(journal->node_count * sizeof(*groups)); /* At their first. */
-    unsigned sizes[SCRIPT_NODES_MAX] = {0};
+    unsigned sizes[SCRIPT_NODES_MAX] = {};
 
     for (unsigned i = 0; i < journal->node_count; i++) {
         unsigned first = 0;
@@ -253,8 +251,8 @@ static void judge_no_loss(struct bench *bench)
     for (uint32_t i = 0; i < journal->event_count; i++) {
         char missing[256] = "";
         char holding[256] = "";
-        struct node_set lacks = {0};
-        struct node_set holds = {0};
+        struct node_set lacks = {};
+        struct node_set holds = {};
 
         if (!journal->events[i].is_payload ||
             journal_is_cut(journal, journal->events[i].author, journal->events[i].seq))
@@ -321,7 +319,7 @@ static void judge_deliveries(struct bench *bench)
         return;
     tell(bench, "there were %" PRIu64 " deliveries", sum);
     for (uint32_t i = 0; i < bench->journal->event_count; i++) {
-        struct node_set missing = {0};
+        struct node_set missing = {};
         char names[256];
 
         for (unsigned j = 0; j < bench->journal->node_count; j++)
@@ -703,7 +701,7 @@ static void tell_reading(struct bench *bench, const struct reading *reading, boo
     if (bench->shown++ >= SHOWN_MAX)
         return;
     text_print(bench->witness, "%s %s ", name_of(bench, reading->node),
-               verbs[bench->statement->expectation == EXPECT_OUTPUT][reading->problem != NULL]);
+               verbs[bench->statement->expectation == EXPECT_OUTPUT][reading->problem != nullptr]);
     if (!reading->problem) {
         reading_print(reading, bench->witness);
         text_add(bench->witness, " for ");
@@ -735,8 +733,8 @@ static void judge_values(struct bench *bench)
 /* Compares each node with the first that has shown the key. */
 static void judge_same_values(struct bench *bench)
 {
-    const struct reading *first = NULL;
-    const struct reading *told = NULL;
+    const struct reading *first = nullptr;
+    const struct reading *told = nullptr;
 
     require_up(bench);
     for (size_t i = 0; i < bench->journal->reading_count; i++) {
@@ -799,7 +797,7 @@ static void (*const judges[EXPECTATIONS])(struct bench *bench) = {
 /* Tells if part, which is the statement or a part of it, holds or cannot be decided. */
 static void refute(struct bench *bench, const struct statement *part, const char *where)
 {
-    struct text seen = {0};
+    struct text seen = {};
     struct bench inner = {bench->journal, bench->script, part, .witness = &seen};
 
     judges[part->expectation](&inner);

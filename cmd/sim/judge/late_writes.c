@@ -6,7 +6,8 @@
 #include "cmd/base/allocate.h"
 #include "cmd/base/units.h"
 
-enum { LATE_MS = 1000, LINES_MAX = 8 };
+constexpr int LATE_MS = 1000;
+constexpr int LINES_MAX = 8;
 
 /* The journal does not say which request an event answers. But a node takes those of one key in
  * their order. */
@@ -43,7 +44,7 @@ static const struct journal_entry *take_request(const struct journal *journal,
         writer->first++;
         return request;
     }
-    return NULL;
+    return nullptr;
 }
 
 static void follow_disks(const struct journal_entry *entry, const struct script *script,
@@ -112,7 +113,7 @@ static const struct journal_entry *follow(const struct journal *journal, size_t 
         if (event->is_payload && !event->is_reissue)
             return take_request(journal, writer, event->key);
     }
-    return NULL;
+    return nullptr;
 }
 
 void late_writes_print(const struct journal *journal, const struct script *script,

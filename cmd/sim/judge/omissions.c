@@ -137,7 +137,7 @@ void omissions_put_json(const struct omissions *omissions, struct text *ret_text
         if (!has_any)
             json_open_list(ret_text, "warnings");
         has_any = true;
-        json_open(ret_text, NULL);
+        json_open(ret_text, nullptr);
         json_put_string(ret_text, "what", kinds[i].word);
         json_put_number(ret_text, "count", omissions->counts[i]);
         if (omissions->lines[i] > 0)

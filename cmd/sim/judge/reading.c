@@ -51,8 +51,8 @@ void reading_add_write(struct reading *reading, const char *node, uint64_t seq, 
 
 void reading_take_output(struct reading *reading, int code, const char *output, size_t size)
 {
-    enum { SHOWN_MAX = 400 };
-    struct text problem = {0};
+    constexpr int SHOWN_MAX = 400;
+    struct text problem = {};
 
     while (size > 0 && (output[size - 1] == '\n' || output[size - 1] == '\r'))
         size--;

@@ -5,8 +5,6 @@
 #ifndef GOSSIP_LAB_COMMIT_H
 #define GOSSIP_LAB_COMMIT_H
 
-#include <stdbool.h>
-
 extern const char commit_id[] __attribute__((weak));        /* Empty: it is not known. */
 extern const bool commit_is_modified __attribute__((weak)); /* Tracked files differ from it. */
 

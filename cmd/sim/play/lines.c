@@ -53,7 +53,7 @@ void lines_reading(const struct reading *reading, struct text *ret_text)
     json_put_string(ret_text, "key", reading->key);
     json_open_list(ret_text, "values");
     for (size_t i = 0; i < reading->count; i++) {
-        json_open(ret_text, NULL);
+        json_open(ret_text, nullptr);
         add_payload(reading->values[i].data, reading->values[i].size, ret_text);
         json_close(ret_text);
     }
@@ -63,7 +63,7 @@ void lines_reading(const struct reading *reading, struct text *ret_text)
 
 static void start_line(uint64_t time_ms, const char *what, struct text *text)
 {
-    json_open(text, NULL);
+    json_open(text, nullptr);
     json_put_number(text, "time_ms", time_ms);
     json_put_string(text, "what", what);
 }
@@ -112,7 +112,7 @@ static void add_side(const struct script *script, const struct counts *sides, ui
     json_open_list(text, field);
     for (unsigned i = 0; i < script->node_count; i++)
         if (counts_get(sides, i) == side)
-            json_put_string(text, NULL, script->nodes[i].name);
+            json_put_string(text, nullptr, script->nodes[i].name);
     json_close_list(text);
 }
 
@@ -126,13 +126,13 @@ static void add_network(const struct script *script, const struct journal_networ
             last = counts_get(&network->sides, i);
     json_open_list(text, "sides");
     for (uint64_t side = 1; side <= last; side++)
-        add_side(script, &network->sides, side, NULL, text);
+        add_side(script, &network->sides, side, nullptr, text);
     json_close_list(text);
     json_open_list(text, "cuts");
     for (size_t i = 0; i < network->cut_count; i++) {
-        json_open_list(text, NULL);
-        json_put_string(text, NULL, script->nodes[network->cuts[i].from].name);
-        json_put_string(text, NULL, script->nodes[network->cuts[i].to].name);
+        json_open_list(text, nullptr);
+        json_put_string(text, nullptr, script->nodes[network->cuts[i].from].name);
+        json_put_string(text, nullptr, script->nodes[network->cuts[i].to].name);
         json_close_list(text);
     }
     json_close_list(text);
@@ -142,13 +142,13 @@ static bool has_clock(const struct journal_entry *entry)
 {
     return entry->kind == JOURNAL_RESTORED || entry->kind == JOURNAL_CLONED ||
            entry->kind == JOURNAL_EVICTED ||
-           (entry->kind == JOURNAL_NOTICE && !counts_equal(&entry->clock, &(struct counts){0}));
+           (entry->kind == JOURNAL_NOTICE && !counts_equal(&entry->clock, &(struct counts){}));
 }
 
 void lines_events(const struct report *report, struct text *ret_text)
 {
     start_line(0, "nodes", ret_text);
-    add_side(report->script, &(struct counts){0}, 0, "nodes", ret_text);
+    add_side(report->script, &(struct counts){}, 0, "nodes", ret_text);
     json_close_line(ret_text);
     for (size_t i = 0; i < report->journal->entry_count; i++) {
         const struct journal_entry *entry = &report->journal->entries[i];
@@ -231,7 +231,7 @@ static void add_parts(const char *name, const struct text *whole, const char *se
     while (*part) {
         size_t length = strcspn(part, separator);
 
-        json_put_bytes(text, NULL, part, length);
+        json_put_bytes(text, nullptr, part, length);
         part += length + (part[length] != '\0');
     }
     json_close_list(text);
@@ -239,7 +239,7 @@ static void add_parts(const char *name, const struct text *whole, const char *se
 
 static void add_check(const struct check *check, struct text *text)
 {
-    json_open(text, NULL);
+    json_open(text, nullptr);
     json_put_flag(text, "passed", check->passed);
     if (check->line > 0)
         json_put_number(text, "line", check->line);
@@ -292,7 +292,7 @@ static void add_figures(const struct report *report, struct text *text)
     for (size_t i = 0; i < figures->heal_count; i++) {
         const struct heal *heal = &figures->heals[i];
 
-        json_open(text, NULL);
+        json_open(text, nullptr);
         json_put_number(text, "line", heal->line);
         json_put_number(text, "time_ms", heal->time_ms);
         json_put_flag(text, "agreed", heal->agreed);
@@ -338,7 +338,7 @@ static void add_parameters(const struct parameters *parameters, struct text *tex
 
 void lines_verdict(const struct report *report, struct text *ret_text)
 {
-    json_open(ret_text, NULL);
+    json_open(ret_text, nullptr);
     json_put_flag(ret_text, "passed", report->outcome->passed);
     json_put_string(ret_text, "script", report->script->name);
     json_put_string(ret_text, "on", report->place);
@@ -359,9 +359,9 @@ void lines_versions(const struct report *report, struct text *ret_text)
 {
     struct utsname system;
 
-    json_open(ret_text, NULL);
+    json_open(ret_text, nullptr);
     json_put_string(ret_text, "gossip", gossip_version());
-    if (commit_id != NULL && commit_id[0] != '\0') {
+    if (commit_id != nullptr && commit_id[0] != '\0') {
         json_put_string(ret_text, "commit", commit_id);
         json_put_flag(ret_text, "modified", commit_is_modified);
     } else {

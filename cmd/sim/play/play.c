@@ -31,9 +31,9 @@ struct check *play_add_check(struct play *play, unsigned line)
 /* Ends an advice with a check that leaves these nodes out. */
 static void advise_others(const struct play *play, struct node_set nodes, struct check *check)
 {
-    enum { NAMES_MAX = 2 };
+    constexpr int NAMES_MAX = 2;
     struct node_set others = node_set_without(node_set_below(play->script->node_count), nodes);
-    struct text names = {0};
+    struct text names = {};
     size_t size = strlen(check->advice);
 
     for (unsigned i = 0, named = 0; i < play->script->node_count && named < NAMES_MAX; i++) {
@@ -53,7 +53,7 @@ static void advise_others(const struct play *play, struct node_set nodes, struct
 static const struct journal_entry *find_goodbye(const struct play *play,
                                                 const struct statement *statement)
 {
-    enum { SILENCE_MS = 30000 };
+    constexpr int SILENCE_MS = 30000;
     const struct journal *journal = play->stage->journal;
     bool is_of_member = statement->expectation == EXPECT_MEMBER;
     bool wants_peers = is_of_member
@@ -73,7 +73,7 @@ static const struct journal_entry *find_goodbye(const struct play *play,
             if (play_runs(play, peer) && node_set_has(&journal->nodes[peer].silent, end->node))
                 return end;
     }
-    return NULL;
+    return nullptr;
 }
 
 void play_advise(const struct play *play, struct check *check)
@@ -192,7 +192,7 @@ static bool comes_back(const struct play *play, unsigned node, uint64_t end_ms,
 
 struct node_set play_returning(const struct play *play, uint64_t end_ms, uint64_t script_end_ms)
 {
-    struct node_set nodes = {0};
+    struct node_set nodes = {};
 
     for (unsigned i = 0; i < play->script->node_count; i++)
         if (!play_runs(play, i) && comes_back(play, i, end_ms, script_end_ms))
@@ -223,7 +223,7 @@ void play_note_check(struct play *play, const struct statement *statement)
         play_omit(play, OMISSION_ACTIVE_BUT_DOWN, statement->line);
     if (is_alone && statement->member >= MEMBER_SILENT && has_passed)
         play_omit(play, OMISSION_NOBODY_ASKED, statement->line);
-    play->unchecked = (struct omissions){0};
+    play->unchecked = (struct omissions){};
     play_settle_owed(play, statement);
 }
 
@@ -381,7 +381,7 @@ static void sum_up_omissions(struct play *play)
 static void finish(struct play *play)
 {
     struct stage *stage = play->stage;
-    struct text witness = {0};
+    struct text witness = {};
     struct check *check;
     char found[STAGE_WITNESS_MAX] = "";
     char title[sizeof(check->title)];
@@ -403,7 +403,7 @@ static void finish(struct play *play)
 /* A run that has ended early has failed anyway, and has had no chance to check the rest. */
 static void judge_strictly(struct play *play)
 {
-    struct text witness = {0};
+    struct text witness = {};
     struct check *check;
 
     if (play->failed)
@@ -427,7 +427,7 @@ struct play *play_begin(const struct script *script, uint64_t seed, struct stage
     const struct statement *keep = script_setting(script, STATEMENT_KEEP);
     struct splitmix lots = {~seed}; /* Other numbers than those of the stage. */
 
-    *ret_outcome = (struct outcome){0};
+    *ret_outcome = (struct outcome){};
     *play = (struct play){
         .script = script, .stage = stage, .outcome = ret_outcome, .ahead.index = SIZE_MAX};
     play->wiring = wiring_create(script);
@@ -522,12 +522,12 @@ struct node_set play_chosen(const struct play *play)
 
 const char *play_failure(const struct play *play)
 {
-    return play->failed ? play->stage->explanation : NULL;
+    return play->failed ? play->stage->explanation : nullptr;
 }
 
 const char *play_refusal(const struct play *play)
 {
-    return play->is_refused ? play->stage->explanation : NULL;
+    return play->is_refused ? play->stage->explanation : nullptr;
 }
 
 const struct wiring *play_wiring(const struct play *play)
@@ -547,7 +547,7 @@ void play_end(struct play *play)
     finish(play);
     judge_strictly(play);
     outcome->end_ms = play_now(play);
-    outcome->passed = outcome_failure(outcome) == NULL;
+    outcome->passed = outcome_failure(outcome) == nullptr;
     wiring_destroy(play->wiring);
     free(play->owed.writes);
     free(play->endings);
@@ -566,7 +566,7 @@ static uint64_t wait_for(struct play *play, size_t index)
     if (statement->is_time_drawn)
         at_ms -= splitmix_between(&play->lots[statement->kind], 0, statement->at_ms);
     if (!statement->is_relative && at_ms >= play_now(play))
-        play->for_return = (struct delay){0}; /* The run is on time again. */
+        play->for_return = (struct delay){}; /* The run is on time again. */
     play->ahead = (struct ahead){index, at_ms, .is_known = true, .is_timed = true};
     wait_until(play, at_ms);
     if (!statement->is_relative)
@@ -636,7 +636,7 @@ const struct check *outcome_failure(const struct outcome *outcome)
     for (size_t i = 0; i < outcome->count; i++)
         if (!outcome->checks[i].passed && !outcome->checks[i].was_not_reached)
             return &outcome->checks[i];
-    return NULL;
+    return nullptr;
 }
 
 void outcome_clear(struct outcome *outcome)
@@ -646,5 +646,5 @@ void outcome_clear(struct outcome *outcome)
         text_clear(&outcome->checks[i].without);
     }
     free(outcome->checks);
-    *outcome = (struct outcome){0};
+    *outcome = (struct outcome){};
 }

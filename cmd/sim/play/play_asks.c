@@ -167,14 +167,14 @@ static struct node_set find_returning(const struct play *play, const struct stat
 {
     struct node_set nodes =
         play_returning(play, play->asked.end_ms, play->asked.script_ms + statement->within_ms);
-    struct node_set members = {0};
+    struct node_set members = {};
 
     if (statement->member >= MEMBER_SILENT)
         members = node_set_common(nodes, statement->others);
     if ((statement->expectation == EXPECT_HEALTHY && statement->is_negated) ||
         (!node_set_is_empty(members) &&
          (statement->member == MEMBER_SILENT) != statement->is_negated))
-        return (struct node_set){0};
+        return (struct node_set){};
     return is_of_running(statement) ? nodes : members;
 }
 
@@ -264,7 +264,7 @@ static void add_judgement(struct play *play, bool passed, const struct text *wit
                        play->script->nodes[i].name);
     omissions_add_nodes(&play->stage->journal->omissions, room_text(&check->without));
     if (is_of_running(statement))
-        play->unjudged = statement->spares_down ? (struct node_set){0} : asked->without;
+        play->unjudged = statement->spares_down ? (struct node_set){} : asked->without;
     snprintf(line, sizeof(line), "%s: %s", passed ? "ok" : "FAILED", check->title);
     journal_checked(play->stage->journal, play_now(play), statement->line, line,
                     !passed || check->took_ms > 0 || asked->is_staying);
@@ -275,7 +275,7 @@ static void add_judgement(struct play *play, bool passed, const struct text *wit
 static void expect(struct play *play, const struct statement *statement, bool is_first)
 {
     struct asked *asked = &play->asked;
-    struct text witness = {0};
+    struct text witness = {};
     bool passed = judge_now(play, statement, &witness);
     bool is_open;
 

@@ -45,7 +45,7 @@ static void tell_failure(struct play *play, const struct statement *statement,
                          const struct reading *reading)
 {
     struct stage *stage = play->stage;
-    struct text line = {0};
+    struct text line = {};
 
     text_add(&line, "the command ");
     reading_quote(reading->key, strlen(reading->key), &line);

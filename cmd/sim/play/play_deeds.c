@@ -15,7 +15,7 @@ static const struct statement *statement_of(const struct play *play, const struc
 static struct node_set draw(struct play *play, const struct statement *statement)
 {
     struct splitmix lots = splitmix_split(&play->lots[statement->kind]);
-    struct node_set chosen = {0};
+    struct node_set chosen = {};
     unsigned candidates[SCRIPT_NODES_MAX];
     unsigned wanted = statement->any;
     unsigned count = 0;
@@ -40,7 +40,7 @@ static void note(struct play *play, const struct deed *deed)
 {
     const struct statement *statement = statement_of(play, deed);
     struct journal *journal = play->stage->journal;
-    struct text line = {0};
+    struct text line = {};
     char words[512];
 
     script_words(play->script, statement, words, sizeof(words));
@@ -81,7 +81,7 @@ static void change_links(struct play *play, const struct deed *deed)
             bool is_new = statement->kind == STATEMENT_CLONE &&
                           (i == statement->copy || j == statement->copy);
             const struct script_link *link =
-                wiring_passes(wiring, i, j) ? wiring_link(wiring, i, j) : NULL;
+                wiring_passes(wiring, i, j) ? wiring_link(wiring, i, j) : nullptr;
 
             if (i != j && (is_new || wiring_has_changed(wiring, i, j)))
                 play_require(play, statement->line,

@@ -43,7 +43,7 @@ bool play_invite(struct play *play, const struct statement *statement, unsigned 
     struct stage *stage = play->stage;
     const struct script_node *nodes = play->script->nodes;
     unsigned by = node_set_first(&statement->others);
-    struct write_limit limit = {0};
+    struct write_limit limit = {};
 
     if (stage->journal->nodes[node].has_run)
         return statement->is_all || statement->every_ms > 0 ||
@@ -63,13 +63,12 @@ bool play_invite(struct play *play, const struct statement *statement, unsigned 
             return stage_refuse(stage, "writes: %s", fault ? fault : "the prefix is too long");
     }
     return stage->ops->invite(stage, node, by, statement->rights,
-                              statement->text ? &limit : NULL) &&
+                              statement->text ? &limit : nullptr) &&
            stage->ops->start(stage, statement->line, node);
 }
 
-bool play_leave(struct play *play, const struct statement *statement, unsigned node)
+bool play_leave(struct play *play, const struct statement *, unsigned node)
 {
-    (void)statement;
     play->stage->journal->nodes[node].owed++;
     play->stage->journal->nodes[node].is_out = true;
     journal_out(play->stage->journal, play_now(play), node);

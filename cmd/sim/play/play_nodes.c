@@ -74,9 +74,8 @@ static bool set_nat(struct play *play, const struct statement *statement, unsign
     return play->stage->ops->nat(play->stage, node, (uint32_t)statement->time_ms);
 }
 
-static bool move(struct play *play, const struct statement *statement, unsigned node)
+static bool move(struct play *play, const struct statement *, unsigned node)
 {
-    (void)statement;
     return play->stage->ops->move(play->stage, node);
 }
 
@@ -217,7 +216,7 @@ static bool publish(struct play *play, const struct statement *statement, unsign
     struct gossip_publication publication = {
         .size = sizeof(publication),
         .deletes = statement->kind == STATEMENT_DELETE,
-        .context = statement->read > 0 ? play_reading(play, statement->read)->context : NULL,
+        .context = statement->read > 0 ? play_reading(play, statement->read)->context : nullptr,
         .condition = statement->condition,
         .complete = statement->complete,
         .ttl_ms = statement->ttl_ms,
@@ -235,8 +234,8 @@ static bool publish(struct play *play, const struct statement *statement, unsign
     omissions_add(&play->unchecked, OMISSION_UNCHECKED_WRITE, count, statement->line);
     play_owe_write(play, statement, node);
     for (uint64_t i = 0; i < count && !play->failed; i++) {
-        struct script_text key = {0};
-        struct script_text text = {0};
+        struct script_text key = {};
+        struct script_text text = {};
 
         if (statement->key)
             key = play_fill(play, statement->key, strlen(statement->key), &statement->key_marks,

@@ -11,11 +11,9 @@
 #include "cmd/base/kept.h"
 #include "gossip/base/least.h"
 
-enum {
-    PATIENCE_MS = 1000,
-    AHEAD_MS = 15000,
-    SERIES_GAP_MS = 5 * SAMPLE_MS, /* After a longer pause, the looks begin anew. */
-};
+constexpr int PATIENCE_MS = 1000;
+constexpr int AHEAD_MS = 15000;
+constexpr int SERIES_GAP_MS = 5 * SAMPLE_MS; /* After a longer pause, the looks begin anew. */
 
 /* The nodes to look at now, and when the looks for a later prune begin. */
 struct plan {

@@ -12,7 +12,7 @@
 #include "cmd/base/units.h"
 #include "cmd/sim/script/script_check.h"
 
-enum { LINES_MAX = 8 }; /* Of unchecked writes in the witness. */
+constexpr int LINES_MAX = 8; /* Of unchecked writes in the witness. */
 
 static bool runs(const struct play *play, unsigned node)
 {
@@ -25,7 +25,7 @@ void play_owe_write(struct play *play, const struct statement *statement, unsign
     size_t index = (size_t)(statement - play->script->statements);
 
     while (owed->write_count <= index)
-        *ROOM_ADD(owed->writes, owed->write_count, owed->write_capacity) = (struct owed_write){0};
+        *ROOM_ADD(owed->writes, owed->write_count, owed->write_capacity) = (struct owed_write){};
     owed->writes[index] = (struct owed_write){
         .is_made = true, .is_owed = true, .last_ms = play->stage->ops->now_ms(play->stage)};
     owed->last_writes[node] = index + 1;
@@ -94,7 +94,7 @@ static void settle_nodes(struct play *play, const struct statement *check, bool 
         if (!statement_has(check, TRAIT_OF_NODES) || !node_set_has(&check->nodes, i))
             continue;
         if (is_judged && (is_of_writes || !owed->is_of_writes))
-            *owed = (struct owed_node){0};
+            *owed = (struct owed_node){};
         else if (!is_judged && !is_told && node_set_has(&play->asked.without, i) &&
                  (owed->line == 0 || is_of_writes > owed->is_of_writes))
             *owed = (struct owed_node){check->line, is_of_writes};
@@ -129,7 +129,7 @@ static void tell_writes(const struct play *play, struct text *witness)
 
 static void tell_nodes(const struct play *play, struct text *witness)
 {
-    struct node_set nodes = {0};
+    struct node_set nodes = {};
     unsigned line = 0;
     char names[256];
 

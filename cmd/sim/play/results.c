@@ -11,7 +11,7 @@
 #include "cmd/base/allocate.h"
 #include "cmd/base/output.h"
 
-enum { NUMBERS_MAX = 1000000 };
+constexpr int NUMBERS_MAX = 1000000;
 
 enum exit_code results_make(const char *base, const char *name, struct results *ret_results)
 {
@@ -77,7 +77,7 @@ void results_remove(struct results *results)
     DIR *open = opendir(results->directory);
     const struct dirent *entry;
 
-    while (open && (entry = readdir(open)) != NULL)
+    while (open && (entry = readdir(open)) != nullptr)
         if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
             unlinkat(dirfd(open), entry->d_name, 0);
     if (open)
@@ -98,7 +98,7 @@ static enum exit_code point(const struct results *results)
         int error = errno;
 
         /* Some disks have no links. But an old `latest` would pass for this run. */
-        if (lstat(latest, &(struct stat){0}) < 0 && errno == ENOENT) {
+        if (lstat(latest, &(struct stat){}) < 0 && errno == ENOENT) {
             remark("lab: there is no link %s (%s), so name %s to `gossip lab report`", latest,
                    strerror(error), results->directory);
         } else {
@@ -163,12 +163,12 @@ enum exit_code results_end(struct results *results, enum exit_code code)
 
     if (results->directory)
         code = results_finish(results, code);
-    sigprocmask(SIG_SETMASK, &before, NULL);
+    sigprocmask(SIG_SETMASK, &before, nullptr);
     return code;
 }
 
 void results_clear(struct results *results)
 {
     free(results->directory);
-    *results = (struct results){0};
+    *results = (struct results){};
 }

@@ -6,7 +6,7 @@
 
 void run_open(struct run *run, const struct script *script)
 {
-    *run = (struct run){0};
+    *run = (struct run){};
     journal_start(&run->journal, script->node_count);
 }
 
@@ -37,7 +37,7 @@ void run_clear(struct run *run)
 static enum exit_code write_report(const struct results *results, enum exit_code code,
                                    const struct report *report)
 {
-    struct text text = {0};
+    struct text text = {};
 
     lines_verdict(report, &text);
     code = results_save(results, code, "verdict.json", &text);
@@ -69,7 +69,7 @@ static enum exit_code write_logs(const struct results *results, enum exit_code c
 enum exit_code run_write_files(const struct results *results, const char *place, uint64_t seed,
                                struct run *run)
 {
-    struct text text = {0};
+    struct text text = {};
     enum exit_code code;
 
     lines_versions(&(struct report){.place = place, .seed = seed}, &text);

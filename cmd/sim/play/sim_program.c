@@ -10,7 +10,7 @@ static int start(void *context, unsigned number, struct gossip_time *time, const
 {
     struct sim *sim = context;
     struct sim_process *process = &sim->processes[sim->nodes[number]];
-    void *state = NULL;
+    void *state = nullptr;
     int result;
 
     process->machine =
@@ -20,7 +20,7 @@ static int start(void *context, unsigned number, struct gossip_time *time, const
                                     .time = time,
                                     .vfs = vfs};
     result = sim->program->start(sim->program->context, &process->machine, &state);
-    process->state = result < 0 ? NULL : state;
+    process->state = result < 0 ? nullptr : state;
     return result;
 }
 
@@ -38,7 +38,7 @@ static void end(void *context, unsigned number)
 
     if (sim->program->end)
         sim->program->end(process->state);
-    process->state = NULL;
+    process->state = nullptr;
 }
 
 void sim_set_program(struct sim *sim)
@@ -53,7 +53,7 @@ void *stage_sim_state(const struct stage *stage, unsigned node)
 
 bool sim_command(struct stage *stage, struct reading *reading)
 {
-    enum { ROOM = SCRIPT_OUTPUT_MAX + 2 }; /* So that an output that is too long shows. */
+    constexpr int ROOM = SCRIPT_OUTPUT_MAX + 2; /* So that an output that is too long shows. */
     struct sim *sim = sim_of(stage);
     unsigned number = sim->numbers[reading->node];
     char *output;

@@ -8,7 +8,7 @@
 #include "cmd/sim/world/world.h"
 #include "gossip/base/splitmix.h"
 
-enum { SIM_HINTS = 16384 };
+constexpr int SIM_HINTS = 16384;
 
 /* A peer of a node, as it was after that node's last run. */
 struct sim_peer {

@@ -18,7 +18,8 @@
 #include "gossip/transport.h"
 #include "gossip/values.h"
 
-enum { STAGE_EXPLANATION_MAX = 1024, STAGE_WITNESS_MAX = 9000 };
+constexpr int STAGE_EXPLANATION_MAX = 1024;
+constexpr int STAGE_WITNESS_MAX = 9000;
 
 struct stage {
     const struct stage_ops *ops;

@@ -4,7 +4,7 @@
 
 struct node_set node_set_of(unsigned node)
 {
-    struct node_set set = {0};
+    struct node_set set = {};
 
     node_set_add(&set, node);
     return set;
@@ -12,7 +12,7 @@ struct node_set node_set_of(unsigned node)
 
 struct node_set node_set_below(unsigned count)
 {
-    struct node_set set = {0};
+    struct node_set set = {};
 
     for (unsigned i = 0; i < count; i++)
         node_set_add(&set, i);

@@ -4,10 +4,10 @@
 #ifndef GOSSIP_LAB_NODE_SET_H
 #define GOSSIP_LAB_NODE_SET_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
-enum { NODE_SET_MAX = 300, NODE_SET_WORDS = (NODE_SET_MAX + 63) / 64 };
+constexpr int NODE_SET_MAX = 300;
+constexpr int NODE_SET_WORDS = (NODE_SET_MAX + 63) / 64;
 
 struct node_set {
     uint64_t words[NODE_SET_WORDS];

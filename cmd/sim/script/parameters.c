@@ -12,7 +12,7 @@
 #include "cmd/base/units.h"
 #include "gossip/base/utf8.h"
 
-enum { FACTOR_DIGITS = 10 };
+constexpr int FACTOR_DIGITS = 10;
 
 struct expansion {
     struct parameters *given;
@@ -29,7 +29,7 @@ void parameters_clear(struct parameters *parameters)
             free(parameters->items[i].values[j]);
         free(parameters->items[i].values);
     }
-    *parameters = (struct parameters){0};
+    *parameters = (struct parameters){};
 }
 
 static const char *skip_blanks(const char *at)
@@ -53,7 +53,7 @@ static struct parameter *find(struct parameters *parameters, const char *name, s
         if (strlen(parameters->items[i].name) == length &&
             memcmp(parameters->items[i].name, name, length) == 0)
             return &parameters->items[i];
-    return NULL;
+    return nullptr;
 }
 
 /* The first of signs outside quotes, or the end of the line. */
@@ -95,7 +95,7 @@ static const char *add_values(struct parameter *parameter, const char *at)
             return "a value after = and after each comma";
         *ROOM_ADD(parameter->values, parameter->count, capacity) = room_copy(value, length);
     } while (*at++ == ',');
-    return NULL;
+    return nullptr;
 }
 
 const char *parameters_add(struct parameters *parameters, const char *text)
@@ -211,7 +211,7 @@ static bool read_factor(struct expansion *expansion, const char **at, uint64_t *
     if (named)
         named->is_used = true;
     *at += named ? strlen(named->name) : count;
-    *ret_factor = strtoull(digits, NULL, 10);
+    *ret_factor = strtoull(digits, nullptr, 10);
     return true;
 }
 
@@ -237,7 +237,7 @@ static const char *put_multiple(struct expansion *expansion, const char *at, con
                  "%u: found $, expected a time or a whole number, multiplied or divided by whole "
                  "numbers, such as ${day*7/2}",
                  expansion->line);
-        return NULL;
+        return nullptr;
     }
     text_print(expansion->text, "%" PRIu64 "%s", amount, is_number ? "" : "ms");
     return at + 1;
@@ -256,14 +256,14 @@ static const char *put_in(struct expansion *expansion, const char *at)
     if (length == 0 || (has_braces && !is_multiple && name[length] != '}')) {
         snprintf(expansion->error, SCRIPT_ERROR_MAX,
                  "%u: found $, expected a parameter such as $loss or ${delay}ms", expansion->line);
-        return NULL;
+        return nullptr;
     }
     if (!parameter) {
         snprintf(expansion->error, SCRIPT_ERROR_MAX,
                  "%u: found $%.*s, which has no value, expected --set %.*s=VALUE, or a line `set "
                  "%.*s=VALUE` above",
                  expansion->line, length, name, length, name, length, name);
-        return NULL;
+        return nullptr;
     }
     at = name + length + has_braces;
     value = parameter_value(parameter);

@@ -9,7 +9,8 @@
 #include "cmd/base/text.h"
 #include "cmd/sim/script/script.h"
 
-enum { PARAMETERS_MAX = 32, PARAMETERS_CASES_MAX = 1000 };
+constexpr int PARAMETERS_MAX = 32;
+constexpr int PARAMETERS_CASES_MAX = 1000;
 
 struct parameter {
     char name[SCRIPT_NAME_MAX + 1];

@@ -14,11 +14,9 @@
 #include "cmd/sim/script/script_reader.h"
 #include "gossip/base/utf8.h"
 
-enum {
-    PERIOD_DEFAULT_MS = 1000,
-    /* So that an experiment by hand can be played again within a day. */
-    PAUSES_MAX_MS = SCRIPT_DAY_MS - 3600 * 1000,
-};
+constexpr int PERIOD_DEFAULT_MS = 1000;
+/* So that an experiment by hand can be played again within a day. */
+constexpr int PAUSES_MAX_MS = SCRIPT_DAY_MS - 3600 * 1000;
 
 const char *const relation_words[RELATIONS] = {
     [RELATION_BEFORE] = "before",
@@ -70,7 +68,7 @@ enum script_member member_of_word(const char *word)
 
 const struct statement *script_setting(const struct script *script, enum statement_kind kind)
 {
-    const struct statement *last = NULL;
+    const struct statement *last = nullptr;
 
     for (size_t i = 0; i < script->count && statement_has(&script->statements[i], TRAIT_EARLY); i++)
         if (script->statements[i].kind == kind)
@@ -191,7 +189,7 @@ static void read_line(struct script_reader *reader, struct statement *time)
 /* Reads the rest of the text. A time alone at its end is left in *ret_time. */
 static void read_lines(struct script_reader *reader, struct statement *ret_time)
 {
-    *ret_time = (struct statement){0};
+    *ret_time = (struct statement){};
     while (reader->at < reader->end && !reader->failed) {
         reader->line++;
         reader_next_line(reader);
@@ -219,9 +217,9 @@ static bool finish_reading(struct script_reader *reader)
 
 void script_start(struct script *script, const char *name)
 {
-    struct text escaped = {0};
+    struct text escaped = {};
 
-    *script = (struct script){.period_ms = PERIOD_DEFAULT_MS, .by_hand = name == NULL};
+    *script = (struct script){.period_ms = PERIOD_DEFAULT_MS, .by_hand = name == nullptr};
     name = name ? name : "by hand";
     text_add_escaped(&escaped, name, strlen(name), TEXT_ESCAPE_TERMINAL);
     script->name = room_string(room_text(&escaped));
@@ -267,7 +265,7 @@ static void shorten(struct script *script, size_t size, size_t count, unsigned n
     while (script->count > count)
         clear_statement(&script->statements[--script->count]);
     for (unsigned i = node_count; i < script->node_count; i++)
-        script->nodes[i] = (struct script_node){0};
+        script->nodes[i] = (struct script_node){};
     script->node_count = node_count;
     script->size = size;
     script->text[size] = '\0';
@@ -377,7 +375,7 @@ const struct statement *script_statement_in(const struct script *script, unsigne
     for (size_t i = 0; i < script->count; i++)
         if (script->statements[i].line == line)
             return &script->statements[i];
-    return NULL;
+    return nullptr;
 }
 
 void script_clear(struct script *script)
@@ -387,7 +385,7 @@ void script_clear(struct script *script)
     free(script->statements);
     free(script->name);
     free(script->text);
-    *script = (struct script){0};
+    *script = (struct script){};
 }
 
 /* Length of the rest of the line, from `at` on, without a comment and the white space before it. */

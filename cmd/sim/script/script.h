@@ -8,7 +8,6 @@
 #ifndef GOSSIP_LAB_SCRIPT_H
 #define GOSSIP_LAB_SCRIPT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -17,25 +16,22 @@
 #include "gossip/retention.h"
 #include "transport/virtual.h"
 
-#define SCRIPT_TIME_MAX (UINT64_C(400) * SCRIPT_DAY_MS)
-
-enum {
-    SCRIPT_NODES_MAX = NODE_SET_MAX,
-    SCRIPT_PROCESSES_MAX = 64, /* The most nodes that are real processes. */
-    SCRIPT_NAME_MAX = 32,      /* The same limit as in certificates. */
-    SCRIPT_LINE_MAX = 4096,
-    SCRIPT_SIZE_MAX = 1 << 20,
-    SCRIPT_STATEMENTS_MAX = 10000,
-    SCRIPT_EVENTS_MAX = 100000, /* In a whole script. */
-    SCRIPT_PAYLOAD_MAX = 65536,
-    SCRIPT_DAY_MS = 24 * 3600 * 1000,
-    SCRIPT_PARTS_MAX = SCRIPT_NODES_MAX,
-    SCRIPT_ERROR_MAX = 768,
-    SCRIPT_MARKS_MAX = 8,      /* In one text. */
-    SCRIPT_MARK_SIZE = 10,     /* The most digits that stand in for one. */
-    SCRIPT_CONFIG_MAX = 256,   /* Statements with config. */
-    SCRIPT_OUTPUT_MAX = 65536, /* Of a command. */
-};
+constexpr int SCRIPT_NODES_MAX = NODE_SET_MAX;
+constexpr int SCRIPT_PROCESSES_MAX = 64; /* The most nodes that are real processes. */
+constexpr int SCRIPT_NAME_MAX = 32;      /* The same limit as in certificates. */
+constexpr int SCRIPT_LINE_MAX = 4096;
+constexpr int SCRIPT_SIZE_MAX = 1 << 20;
+constexpr int SCRIPT_STATEMENTS_MAX = 10000;
+constexpr int SCRIPT_EVENTS_MAX = 100000; /* In a whole script. */
+constexpr int SCRIPT_PAYLOAD_MAX = 65536;
+constexpr int SCRIPT_DAY_MS = 24 * 3600 * 1000;
+constexpr uint64_t SCRIPT_TIME_MAX = UINT64_C(400) * SCRIPT_DAY_MS;
+constexpr int SCRIPT_PARTS_MAX = SCRIPT_NODES_MAX;
+constexpr int SCRIPT_ERROR_MAX = 768;
+constexpr int SCRIPT_MARKS_MAX = 8;      /* In one text. */
+constexpr int SCRIPT_MARK_SIZE = 10;     /* The most digits that stand in for one. */
+constexpr int SCRIPT_CONFIG_MAX = 256;   /* Statements with config. */
+constexpr int SCRIPT_OUTPUT_MAX = 65536; /* Of a command. */
 
 /* Each has a row in script_statements.c. One that acts on nodes has another in play_nodes.c. */
 enum statement_kind {

@@ -12,7 +12,7 @@
 #include "cmd/sim/script/script_reader.h"
 #include "gossip/base/least.h"
 
-enum { OVERLAPS_MAX = 100 }; /* Turns of one repeated fault that last at the same time. */
+constexpr int OVERLAPS_MAX = 100; /* Turns of one repeated fault that last at the same time. */
 
 struct check {
     const struct script *script;
@@ -361,7 +361,7 @@ static const char *const ability_names[ABILITIES] = {
 static bool check_program(const struct check *check, const struct statement *statement)
 {
     const char *problem = "not a file";
-    struct text path = {0};
+    struct text path = {};
     struct stat file;
 
     if (stat(statement->program, &file) < 0 || access(statement->program, X_OK) < 0)

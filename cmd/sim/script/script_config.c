@@ -78,9 +78,8 @@ void script_config(const struct script *script, unsigned node, size_t end,
     }
 }
 
-static void add_any_address(const void *context, unsigned node, struct text *ret_text)
+static void add_any_address(const void *, unsigned node, struct text *ret_text)
 {
-    (void)context;
     text_add(ret_text, world_name(node).text);
 }
 
@@ -88,12 +87,12 @@ static void add_any_address(const void *context, unsigned node, struct text *ret
 static void try_at(struct script_reader *reader, struct statement *statement, unsigned node)
 {
     struct node_options options;
-    struct text lines = {0};
+    struct text lines = {};
     char error[SCRIPT_ERROR_MAX];
 
-    script_config(reader->script, node, SIZE_MAX, add_any_address, NULL, &lines);
+    script_config(reader->script, node, SIZE_MAX, add_any_address, nullptr, &lines);
     if (statement)
-        add_line(statement, add_any_address, NULL, &lines);
+        add_line(statement, add_any_address, nullptr, &lines);
     if (node_options_read_text(room_text(&lines), &options, error, sizeof(error)) < 0)
         reader_fail(
             reader, "found a setting that %s refuses, expected what a configuration file takes: %s",
@@ -109,7 +108,7 @@ static void try_at(struct script_reader *reader, struct statement *statement, un
 void reader_try_settings(struct script_reader *reader)
 {
     for (unsigned i = 0; i < reader->script->node_count && !reader->failed; i++)
-        try_at(reader, NULL, i);
+        try_at(reader, nullptr, i);
 }
 
 /* The name of the setting stands before the first =, or else last. Makes it a token of its own, and
@@ -119,7 +118,7 @@ static struct token split(struct script_reader *reader, size_t *ret_index, const
     struct token *token = &reader->tokens[reader->next];
     struct token name;
 
-    *ret_equals = NULL;
+    *ret_equals = nullptr;
     for (; token->kind != TOKEN_END; token++)
         if (token->kind == TOKEN_WORD && (*ret_equals = memchr(token->start, '=', token->length)))
             break;
@@ -169,7 +168,7 @@ void reader_read_config(struct script_reader *reader, struct statement *statemen
         for (reader->next = index;
              reader_peek(reader)->start <= equals || reader_peek(reader)->length == 0;)
             reader->next++;
-        statement->others = token_is_exactly(&name, "join") ? reader_need_nodes(reader, NULL)
+        statement->others = token_is_exactly(&name, "join") ? reader_need_nodes(reader, nullptr)
                                                             : node_set_of(reader_need_node(reader));
     }
     for (unsigned i = 0; i < reader->script->node_count && !reader->failed; i++)

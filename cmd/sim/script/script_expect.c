@@ -5,7 +5,7 @@
 
 #include "cmd/base/allocate.h"
 
-enum { COUNT_MAX = 1000000000 };
+constexpr int COUNT_MAX = 1000000000;
 
 /* Reads >= or <=, if one comes. */
 static void read_sign(struct script_reader *reader, struct statement *statement)
@@ -145,9 +145,9 @@ const struct script_row expectation_rows[EXPECTATIONS] = {
     [EXPECT_CONVERGED] = {"converged", read_among,
                           TRAIT_OF_WRITES | TRAIT_AGREEMENT | TRAIT_OF_CLOCKS},
     [EXPECT_NO_LOSS] = {"no-loss", read_among, TRAIT_OF_WRITES | TRAIT_AGREEMENT},
-    [EXPECT_NO_DUPLICATES] = {"no-duplicates", NULL, TRAIT_FINAL},
-    [EXPECT_CAUSAL] = {"causal", NULL, TRAIT_FINAL},
-    [EXPECT_MONOTONIC] = {"monotonic", NULL, TRAIT_FINAL},
+    [EXPECT_NO_DUPLICATES] = {"no-duplicates", nullptr, TRAIT_FINAL},
+    [EXPECT_CAUSAL] = {"causal", nullptr, TRAIT_FINAL},
+    [EXPECT_MONOTONIC] = {"monotonic", nullptr, TRAIT_FINAL},
     [EXPECT_CLOCK] = {"clock", read_clock, TRAIT_OF_WRITES | TRAIT_OF_CLOCKS},
     [EXPECT_RELATION] = {"relation", read_relation, TRAIT_OF_WRITES},
     [EXPECT_EVENTS] = {"events", read_count, TRAIT_OF_WRITES | TRAIT_EACH},
@@ -174,7 +174,7 @@ const struct script_row expectation_rows[EXPECTATIONS] = {
 
 static void refuse_name(struct script_reader *reader, const struct token *token)
 {
-    struct text names = {0};
+    struct text names = {};
 
     for (size_t i = 0; i + 1 < EXPECTATIONS; i++)
         text_print(&names, "%s%s", i > 0 ? ", " : "", expectation_rows[i].name);

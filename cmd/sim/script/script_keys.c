@@ -15,7 +15,7 @@ static void need_key(struct script_reader *reader, struct statement *statement)
     bool takes_nodes = statement->kind != STATEMENT_GET && !statement->is_all;
     struct script_text key =
         reader_need_text(reader, takes_nodes ? "another node, or a key" : "a key", "cart",
-                         statement_has(statement, TRAIT_WRITES) ? &statement->key_marks : NULL);
+                         statement_has(statement, TRAIT_WRITES) ? &statement->key_marks : nullptr);
     size_t most = key.size + SCRIPT_MARK_SIZE * statement->key_marks.count;
 
     for (size_t i = 0; i < statement->key_marks.count; i++)
@@ -162,6 +162,6 @@ void reader_read_values(struct script_reader *reader, struct statement *statemen
     statement->is_newest = reader_take_word(reader, "newest");
     do {
         *ROOM_ADD(statement->values, statement->value_count, capacity) = reader_need_text(
-            reader, statement->is_newest ? "a value" : "none, newest, or values", "pen", NULL);
+            reader, statement->is_newest ? "a value" : "none, newest, or values", "pen", nullptr);
     } while (!statement->is_newest && reader_peek(reader)->kind == TOKEN_STRING);
 }

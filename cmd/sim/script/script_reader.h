@@ -10,7 +10,8 @@
 #include "cmd/base/units.h"
 #include "cmd/sim/script/script.h"
 
-enum { TOKENS_MAX = 512, CHOICES = GOSSIP_CHOOSE_MOST_RELIABLE + 1 };
+constexpr int TOKENS_MAX = 512;
+constexpr int CHOICES = GOSSIP_CHOOSE_MOST_RELIABLE + 1;
 
 #define COUNT_OF(array) (sizeof(array) / sizeof((array)[0]))
 

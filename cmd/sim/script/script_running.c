@@ -22,7 +22,7 @@ static struct script_text need_command(struct script_reader *reader, const char 
 
 void reader_read_program(struct script_reader *reader, struct statement *statement)
 {
-    statement->text = need_command(reader, "a command", NULL).data;
+    statement->text = need_command(reader, "a command", nullptr).data;
 }
 
 void reader_read_run(struct script_reader *reader, struct statement *statement)
@@ -38,11 +38,11 @@ void reader_read_run(struct script_reader *reader, struct statement *statement)
 void reader_read_output(struct script_reader *reader, struct statement *statement)
 {
     reader_need_subject(reader, statement);
-    statement->key = need_command(reader, "another node, or a command", NULL).data;
+    statement->key = need_command(reader, "another node, or a command", nullptr).data;
     if (reader_take_word(reader, "same"))
         return;
     statement->traits |= TRAIT_EACH;
     statement->values = room_new(sizeof(*statement->values));
     statement->values[statement->value_count++] =
-        reader_need_text(reader, "same, or what it prints", "17", NULL);
+        reader_need_text(reader, "same, or what it prints", "17", nullptr);
 }

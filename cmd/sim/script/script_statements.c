@@ -11,14 +11,12 @@
 #include "gossip/format/certificate.h"
 #include "gossip/membership.h"
 
-enum {
-    PERIOD_MIN_MS = 10,
-    PERIOD_MAX_MS = 60000,
-    LATENCY_MAX_MS = 60000,
-    REORDER_DEFAULT_MS = 100,
-    DRIFT_MAX_PPM = 900000,
-    NAT_DEFAULT_MS = 30000,
-};
+constexpr int PERIOD_MIN_MS = 10;
+constexpr int PERIOD_MAX_MS = 60000;
+constexpr int LATENCY_MAX_MS = 60000;
+constexpr int REORDER_DEFAULT_MS = 100;
+constexpr int DRIFT_MAX_PPM = 900000;
+constexpr int NAT_DEFAULT_MS = 30000;
 
 /* Whether token looks like a range, as n1-n5 does. Its writer means five nodes, but it would be the
  * name of one. */
@@ -85,7 +83,7 @@ static void read_nodes(struct script_reader *reader, struct statement *statement
     if (script->node_count > SCRIPT_PROCESSES_MAX)
         statement->needs = ABILITY_MANY;
     if (!reader->failed && reader_take_word(reader, "down")) {
-        struct node_set down = reader_need_nodes(reader, NULL);
+        struct node_set down = reader_need_nodes(reader, nullptr);
 
         for (unsigned i = 0; i < script->node_count; i++)
             script->nodes[i].is_down = node_set_has(&down, i);
@@ -250,7 +248,7 @@ static void read_access(struct script_reader *reader, struct statement *statemen
 
     reader->ends_nodes = is_of_line;
     reader_need_choice(reader, statement);
-    reader->ends_nodes = NULL;
+    reader->ends_nodes = nullptr;
     if (reader_take_word(reader, "off"))
         return;
     statement->access.queue_ms = ACCESS_QUEUE_MS;
@@ -366,7 +364,7 @@ static bool read_random_partition(struct script_reader *reader, struct statement
 
 static void read_partition(struct script_reader *reader, struct statement *statement)
 {
-    struct node_set seen = {0};
+    struct node_set seen = {};
     size_t capacity = 0;
     char names[256];
 
@@ -598,7 +596,7 @@ static void read_name(struct script_reader *reader, struct statement *statement)
         reader_refuse(reader, reader_peek(reader),
                       "-> and the nodes whose addresses the name gets");
     reader_take(reader);
-    statement->others = reader_need_nodes(reader, NULL);
+    statement->others = reader_need_nodes(reader, nullptr);
 }
 
 static void read_writes(struct script_reader *reader, struct statement *statement)
@@ -661,17 +659,15 @@ static void read_verb(struct script_reader *reader, struct statement *statement)
 }
 
 /* What several rows share. */
-enum {
-    SETTING = TRAIT_SETTING | TRAIT_EARLY | TRAIT_ONCE,
-    ORDER = TRAIT_ORDER | TRAIT_SETTLES | TRAIT_ONCE,
-    LINK_FAULT = TRAIT_LINKS | TRAIT_WIRES | TRAIT_FAULT | TRAIT_EARLY,
-    CLOCK_FAULT = TRAIT_MACHINES | TRAIT_FAULT | TRAIT_EARLY,
-    PROCESS_FAULT = TRAIT_PROCESSES | TRAIT_FAULT,
+constexpr int SETTING = TRAIT_SETTING | TRAIT_EARLY | TRAIT_ONCE;
+constexpr int ORDER = TRAIT_ORDER | TRAIT_SETTLES | TRAIT_ONCE;
+constexpr int LINK_FAULT = TRAIT_LINKS | TRAIT_WIRES | TRAIT_FAULT | TRAIT_EARLY;
+constexpr int CLOCK_FAULT = TRAIT_MACHINES | TRAIT_FAULT | TRAIT_EARLY;
+constexpr int PROCESS_FAULT = TRAIT_PROCESSES | TRAIT_FAULT;
 
-    UP = 1 << PROCESS_UP,
-    PAUSED = 1 << PROCESS_PAUSED,
-    DOWN = 1 << PROCESS_DOWN,
-};
+constexpr int UP = 1 << PROCESS_UP;
+constexpr int PAUSED = 1 << PROCESS_PAUSED;
+constexpr int DOWN = 1 << PROCESS_DOWN;
 
 /* tests/lab/test_script.c checks that the help, the reference and the error below name each row. */
 const struct script_row statement_rows[STATEMENTS] = {

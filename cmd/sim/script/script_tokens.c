@@ -13,7 +13,7 @@
 #include "gossip/base/hex.h"
 #include "gossip/base/utf8.h"
 
-enum { TOKEN_SHOWN_MAX = 40 };
+constexpr int TOKEN_SHOWN_MAX = 40;
 
 void reader_fail(struct script_reader *reader, const char *format, ...)
 {
@@ -32,7 +32,7 @@ void reader_fail(struct script_reader *reader, const char *format, ...)
 void reader_refuse(struct script_reader *reader, const struct token *token, const char *format, ...)
 {
     char expected[SCRIPT_ERROR_MAX];
-    struct text found = {0};
+    struct text found = {};
     va_list arguments;
 
     va_start(arguments, format);
@@ -69,7 +69,7 @@ static size_t read_escape(const char *at, const char *end, char *ret_byte)
 {
     static const char names[] = "\"\\nt";
     static const char bytes[] = "\"\\\n\t";
-    const char *name = at < end && *at ? strchr(names, *at) : NULL;
+    const char *name = at < end && *at ? strchr(names, *at) : nullptr;
 
     if (name) {
         *ret_byte = bytes[name - names];
@@ -88,7 +88,7 @@ static size_t read_mark(struct script_reader *reader, const char *at, const char
 {
     size_t digits = at < end && *at == '{' ? strspn(at + 1, "0123456789") : 0;
     uint32_t most =
-        digits > 0 && digits < SCRIPT_MARK_SIZE ? (uint32_t)strtoul(at + 1, NULL, 10) : 0;
+        digits > 0 && digits < SCRIPT_MARK_SIZE ? (uint32_t)strtoul(at + 1, nullptr, 10) : 0;
 
     if (at == end || (*at != '#' && *at != '@' && (most == 0 || at[1 + digits] != '}')))
         return 0;
@@ -121,7 +121,7 @@ static const char *read_string(struct script_reader *reader, const char *at, con
             if (length == 0) {
                 reader_fail(reader, "found a backslash in a text, expected one of \\\" \\\\ \\n "
                                     "\\t \\xNN \\# \\@ \\{N}");
-                return NULL;
+                return nullptr;
             }
             length++;
         }
@@ -131,7 +131,7 @@ static const char *read_string(struct script_reader *reader, const char *at, con
     if (at == end) {
         reader_refuse_lookalike(reader, token->start, end, true);
         reader_fail(reader, "found the end of the line in a text, expected \" behind it");
-        return NULL;
+        return nullptr;
     }
     return at + 1;
 }
@@ -145,7 +145,7 @@ static bool starts(const char *at, const char *end, const char *word)
 
 static bool ends_word(const char *at, const char *end)
 {
-    return strchr(" \t#|\"{}", *at) != NULL || starts(at, end, "->") || starts(at, end, "<->") ||
+    return strchr(" \t#|\"{}", *at) != nullptr || starts(at, end, "->") || starts(at, end, "<->") ||
            starts(at, end, "<=") || starts(at, end, ">=");
 }
 
@@ -173,7 +173,7 @@ static const char *read_token(struct script_reader *reader, const char *at, cons
 
         if (!close) {
             reader_fail(reader, "found the end of the line in a clock, expected } behind it");
-            return NULL;
+            return nullptr;
         }
         token->kind = TOKEN_CLOCK;
         token->length = (size_t)(close + 1 - at);
@@ -181,7 +181,7 @@ static const char *read_token(struct script_reader *reader, const char *at, cons
     }
     if (*at == '}') {
         reader_fail(reader, "found }, expected a clock to begin with {");
-        return NULL;
+        return nullptr;
     }
     token->kind = TOKEN_WORD;
     if (starts(at, end, "<=") || starts(at, end, ">=")) {
@@ -289,7 +289,7 @@ struct script_text reader_need_text(struct script_reader *reader, const char *wh
     if (token->kind != TOKEN_STRING) {
         reader_refuse(reader, token, "%s in quotes, such as %s\"%s\"%s", what, quote, example,
                       quote);
-        return (struct script_text){0};
+        return (struct script_text){};
     }
     if (ret_marks) {
         *ret_marks = token->marks;

@@ -10,7 +10,7 @@
 
 #include "cmd/base/allocate.h"
 
-enum { CHANCE_CERTAIN = 1000000 };
+constexpr int CHANCE_CERTAIN = 1000000;
 
 /* ---- Numbers with units. ---- */
 
@@ -276,7 +276,7 @@ unsigned token_range(const struct token *token, unsigned index, char ret_name[SC
 {
     const char *dots = token->kind == TOKEN_WORD && !token->is_node
                            ? memmem(token->start, token->length, "..", 2)
-                           : NULL;
+                           : nullptr;
     size_t left = dots ? (size_t)(dots - token->start) : 0;
     size_t stem = left;
     size_t right = token->length - left - 2;
@@ -383,7 +383,7 @@ void reader_add_nodes(struct script_reader *reader, struct node_set *nodes)
 /* One or more nodes, or *. */
 struct node_set reader_need_nodes(struct script_reader *reader, bool *ret_is_all)
 {
-    struct node_set nodes = {0};
+    struct node_set nodes = {};
 
     if (reader->script->node_count == 0) {
         reader_refuse_node(reader, reader_peek(reader));
@@ -396,14 +396,14 @@ struct node_set reader_need_nodes(struct script_reader *reader, bool *ret_is_all
     }
     do {
         const struct token *token = reader_peek(reader);
-        struct node_set more = {0};
+        struct node_set more = {};
 
         reader_add_nodes(reader, &more);
         if (!node_set_is_empty(node_set_common(nodes, more)))
             reader_refuse(reader, token, "each node once");
         nodes = node_set_union(nodes, more);
     } while (!reader->failed && reader_names_node(reader, reader_peek(reader)) &&
-             (reader->ends_nodes == NULL || !reader->ends_nodes(reader_peek(reader))));
+             (reader->ends_nodes == nullptr || !reader->ends_nodes(reader_peek(reader))));
     return nodes;
 }
 
@@ -443,7 +443,7 @@ void reader_need_choice(struct script_reader *reader, struct statement *statemen
     if (!token_is_word(token, "of") || isdigit((unsigned char)token[1].start[0]))
         return;
     reader_take(reader);
-    statement->nodes = reader_need_nodes(reader, NULL);
+    statement->nodes = reader_need_nodes(reader, nullptr);
     if (statement->any > node_set_count(statement->nodes))
         reader_fail(reader, "found any %u, expected at most the %u after of", statement->any,
                     node_set_count(statement->nodes));
@@ -462,7 +462,7 @@ void reader_need_arrow(struct script_reader *reader, struct statement *statement
     }
     statement->has_arrow = true;
     statement->is_both_ways = token->kind == TOKEN_ARROWS;
-    statement->others = reader_need_nodes(reader, NULL);
+    statement->others = reader_need_nodes(reader, nullptr);
 }
 
 /* Reads an event such as n3:17 or n3'2:17 from text[length]. Its number must be at least
@@ -497,13 +497,13 @@ static bool read_dot(const struct script_reader *reader, const char *text, size_
 
 bool token_looks_like_dot(const struct token *token)
 {
-    return token->kind == TOKEN_WORD && memchr(token->start, ':', token->length) != NULL;
+    return token->kind == TOKEN_WORD && memchr(token->start, ':', token->length) != nullptr;
 }
 
 struct script_dot reader_need_dot(struct script_reader *reader)
 {
     const struct token *token = reader_take(reader);
-    struct script_dot dot = {0};
+    struct script_dot dot = {};
 
     if (token->kind != TOKEN_WORD || !read_dot(reader, token->start, token->length, 1, &dot))
         reader_refuse(reader, token, "an event such as %s:1, or %s'2:1 of its second epoch",
@@ -524,7 +524,7 @@ void reader_need_clock(struct script_reader *reader, struct statement *statement
     }
     while (at < end && !reader->failed) {
         size_t length = 0;
-        struct script_dot dot = {0};
+        struct script_dot dot = {};
         struct token entry;
 
         at += strspn(at, " \t,");

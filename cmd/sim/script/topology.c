@@ -1,6 +1,6 @@
 #include "cmd/sim/script/topology.h"
 
-enum { ALWAYS_JOINED = 2 };
+constexpr int ALWAYS_JOINED = 2;
 
 unsigned topology_places(const struct script *script)
 {
@@ -47,7 +47,7 @@ unsigned topology_joins(const struct script *script, unsigned node,
                         unsigned ret_joins[TOPOLOGY_JOINS_MAX])
 {
     unsigned places = topology_places(script);
-    struct node_set found = {0};
+    struct node_set found = {};
     unsigned count = 0;
 
     for (size_t i = 0; i < script->count && node < places; i++) {

@@ -6,7 +6,7 @@
 
 #include "cmd/sim/script/script.h"
 
-enum { TOPOLOGY_JOINS_MAX = 8 };
+constexpr int TOPOLOGY_JOINS_MAX = 8;
 
 /* How many places there are: clones have none of their own. */
 unsigned topology_places(const struct script *script);

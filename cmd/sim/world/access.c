@@ -1,6 +1,6 @@
 #include "cmd/sim/world/access.h"
 
-enum { PERCENT = 10000 };
+constexpr int PERCENT = 10000;
 
 #define RATES(down_kbit, up_kbit) .down = (down_kbit) * ACCESS_KBIT, .up = (up_kbit) * ACCESS_KBIT
 

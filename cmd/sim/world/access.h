@@ -17,10 +17,8 @@ enum access_profile {
     ACCESS_PROFILES,
 };
 
-enum {
-    ACCESS_QUEUE_MS = 200, /* Unless a profile or a script says otherwise. */
-    ACCESS_KBIT = 125,     /* One kbit/s, in bytes a second. */
-};
+constexpr int ACCESS_QUEUE_MS = 200; /* Unless a profile or a script says otherwise. */
+constexpr int ACCESS_KBIT = 125;     /* One kbit/s, in bytes a second. */
 
 extern const char *const access_names[ACCESS_PROFILES];
 extern const struct virtual_access access_profiles[ACCESS_PROFILES];

@@ -4,11 +4,9 @@
 
 #include "cmd/base/allocate.h"
 
-enum {
-    ANSWERS_MAX = 65536, /* Of each kind; 7 MiB in all. */
-    NAME_SIZE = 16,
-    SHARED_SIZE = 32,
-};
+constexpr int ANSWERS_MAX = 65536; /* Of each kind; 7 MiB in all. */
+constexpr int NAME_SIZE = 16;
+constexpr int SHARED_SIZE = 32;
 
 /* Questions are found by a hash from libsodium, so that altered bytes are never taken for verified
  * ones. A new question replaces the old one in its place. */
@@ -37,14 +35,14 @@ static struct {
 static size_t name_question(const char *kind, const struct gossip_piece *pieces, size_t count,
                             uint8_t ret_name[NAME_SIZE])
 {
-    uint8_t key[NAME_SIZE] = {0};
+    uint8_t key[NAME_SIZE] = {};
 
     memcpy(key, kind, strlen(kind));
     gossip_crypto_sodium()->keyed_hash(ret_name, key, sizeof(key), pieces, count);
     return (size_t)(ret_name[0] | ret_name[1] << 8);
 }
 
-_Static_assert(ANSWERS_MAX == 1 << 16, "two bytes of a name are a place");
+static_assert(ANSWERS_MAX == 1 << 16, "two bytes of a name are a place");
 
 /* Whether the answer is known. If not, reserves its place; the caller must set the answer. */
 static bool recall(struct verdict *verdict, const uint8_t name[NAME_SIZE])
@@ -144,7 +142,7 @@ const struct gossip_crypto *remembering_crypto(void)
 {
     static struct gossip_crypto table;
 
-    if (known == NULL)
+    if (known == nullptr)
         known = room_new(sizeof(*known));
     table = *gossip_crypto_sodium();
     table.key_valid = remembering_key_valid;
@@ -156,6 +154,6 @@ const struct gossip_crypto *remembering_crypto(void)
 
 void remembering_crypto_forget(void)
 {
-    if (known != NULL)
+    if (known != nullptr)
         memset(known, 0, sizeof(*known));
 }

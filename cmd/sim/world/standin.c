@@ -4,11 +4,9 @@
 #include <endian.h>
 #include <string.h>
 
-enum {
-    LANES = 4,
-    BLOCK_SIZE = 64, /* Two words for each lane. */
-    SHARED_SIZE = 32,
-};
+constexpr int LANES = 4;
+constexpr int BLOCK_SIZE = 64; /* Two words for each lane. */
+constexpr int SHARED_SIZE = 32;
 
 /* The purpose of a hash. Different purposes give different results. */
 enum purpose {
@@ -291,7 +289,7 @@ static void mix_stream(uint8_t *ret_bytes, const uint8_t *bytes, size_t size,
                        const uint64_t words[LANES])
 {
     uint64_t index = 0;
-    uint8_t rest[8] = {0};
+    uint8_t rest[8] = {};
     size_t done = 0;
 
     for (; size - done >= 8; done += 8)

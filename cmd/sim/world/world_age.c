@@ -15,12 +15,13 @@ void world_age_store(struct world_node *node)
 
     if (node->world->options.counted == 0 || node->is_observer)
         return;
-    if ((node->disk == NULL ? gossip_memory_open(&store)
-                            : virtual_disk_open_store(node->disk, WORLD_STORE_NAME,
-                                                      GOSSIP_SQLITE_CREATE, NULL, 0, &store)) < 0 ||
+    if ((node->disk == nullptr
+             ? gossip_memory_open(&store)
+             : virtual_disk_open_store(node->disk, WORLD_STORE_NAME, GOSSIP_SQLITE_CREATE, nullptr,
+                                       0, &store)) < 0 ||
         store->ops->save(store, &record, 1) < 0)
         abort(); /* No memory. The disk has no faults yet. */
-    if (node->disk == NULL)
+    if (node->disk == nullptr)
         node->store = store;
     else
         store->ops->close(store);

@@ -17,7 +17,7 @@ bool world_agrees(struct world *world)
 {
     unsigned first = 0;
 
-    if (world->checker == NULL)
+    if (world->checker == nullptr)
         return true;
     while (first < world->count && !has_events(world, first))
         first++;

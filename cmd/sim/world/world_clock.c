@@ -37,7 +37,7 @@ struct world_node *world_node_of_time(struct gossip_time *time)
 static uint64_t time_monotonic_ms(struct gossip_time *time)
 {
     struct world_node *node = world_node_of_time(time);
-    bool is_ahead = node->disk != NULL && node->saves <= node->awaited_saves + 1;
+    bool is_ahead = node->disk != nullptr && node->saves <= node->awaited_saves + 1;
     uint64_t now_ms = most(node->world->now_ms, node->busy_until_ms) +
                       (is_ahead ? virtual_disk_delay(node->disk) : 0);
 

@@ -26,7 +26,7 @@ void world_crash_at(struct world *world, unsigned number, uint64_t operation,
 {
     struct world_node *node = &world->nodes[number];
 
-    if (node->disk == NULL || virtual_disk_is_crashed(node->disk))
+    if (node->disk == nullptr || virtual_disk_is_crashed(node->disk))
         return;
     virtual_disk_crash_at(node->disk, operation);
     node->damage = damage;
@@ -39,7 +39,7 @@ void world_fail_disk(struct world *world, unsigned number, enum virtual_operatio
 {
     struct world_node *node = &world->nodes[number];
 
-    if (node->disk == NULL)
+    if (node->disk == nullptr)
         return;
     virtual_disk_fail(node->disk, operation, nth, count);
     if (count == 0) {
@@ -68,7 +68,7 @@ void world_fill_disk(struct world *world, unsigned number, uint64_t bytes)
 {
     struct world_node *node = &world->nodes[number];
 
-    if (node->disk == NULL)
+    if (node->disk == nullptr)
         return;
     node->is_short_of_room = bytes != UINT64_MAX;
     node->room = bytes;
@@ -85,7 +85,7 @@ void world_slow_disk(struct world *world, unsigned number, uint32_t sync_ms)
 {
     struct world_node *node = &world->nodes[number];
 
-    if (node->disk == NULL)
+    if (node->disk == nullptr)
         return;
     virtual_disk_set_delay(node->disk, VIRTUAL_SYNC, sync_ms);
     world_narrate(world, "a sync of the disk of n%u takes %" PRIu32 " ms", number + 1, sync_ms);
@@ -95,15 +95,15 @@ void world_backup(struct world *world, unsigned number)
 {
     struct world_node *node = &world->nodes[number];
 
-    if (node->disk == NULL || node->state != WORLD_DOWN)
+    if (node->disk == nullptr || node->state != WORLD_DOWN)
         return;
     world_mend_crash(node);
     virtual_disk_image_destroy(node->backup);
     node->backup = virtual_disk_copy(node->disk, false);
-    if (node->backup == NULL)
+    if (node->backup == nullptr)
         abort();
     node->is_backup_flipped = node->is_flipped;
-    if (world_checker_of(node) != NULL)
+    if (world_checker_of(node) != nullptr)
         checker_backed_up(world->checker, number);
     world->stats.backups++;
     world_narrate(world, "n%u is backed up", number + 1);
@@ -111,19 +111,19 @@ void world_backup(struct world *world, unsigned number)
 
 int world_open_files(struct world_node *node, struct gossip_store **ret_store)
 {
-    if (node->disk == NULL || node->is_observer)
+    if (node->disk == nullptr || node->is_observer)
         return GOSSIP_ERR_NOT_FOUND;
     world_mend_crash(node);
-    return virtual_disk_open_store(node->disk, WORLD_STORE_NAME, GOSSIP_SQLITE_OPEN, NULL, 0,
+    return virtual_disk_open_store(node->disk, WORLD_STORE_NAME, GOSSIP_SQLITE_OPEN, nullptr, 0,
                                    ret_store);
 }
 
 int world_back_up_store(struct world *world, unsigned number)
 {
     struct world_node *node = &world->nodes[number];
-    struct gossip_store *store = node->disk == NULL || node->is_observer ? NULL : node->store;
+    struct gossip_store *store = node->disk == nullptr || node->is_observer ? nullptr : node->store;
     struct virtual_disk_image *image;
-    int error = store != NULL ? GOSSIP_OK : world_open_files(node, &store);
+    int error = store != nullptr ? GOSSIP_OK : world_open_files(node, &store);
 
     if (error < 0)
         return error;
@@ -134,7 +134,7 @@ int world_back_up_store(struct world *world, unsigned number)
         return error;
     virtual_disk_image_destroy(node->store_backup);
     node->store_backup = image;
-    if (world_checker_of(node) != NULL)
+    if (world_checker_of(node) != nullptr)
         checker_backed_up(world->checker, number);
     world->stats.backups++;
     world_narrate(world, "the store of n%u is backed up", number + 1);
@@ -147,8 +147,8 @@ int world_restore_store(struct world *world, unsigned number)
                                         WORLD_STORE_NAME "-journal", WORLD_STORE_NAME ".marker"};
     struct world_node *node = &world->nodes[number];
 
-    if (node->store_backup == NULL || node->state != WORLD_DOWN)
-        return node->store_backup == NULL ? GOSSIP_ERR_NOT_FOUND : GOSSIP_ERR_LOCKED;
+    if (node->store_backup == nullptr || node->state != WORLD_DOWN)
+        return node->store_backup == nullptr ? GOSSIP_ERR_NOT_FOUND : GOSSIP_ERR_LOCKED;
     world_mend_crash(node);
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
         virtual_disk_remove(node->disk, names[i]);
@@ -201,7 +201,7 @@ static bool set_back(struct world *world, unsigned number, enum way_back way)
                                         ", but for its side file", ", in other files"};
     struct world_node *node = &world->nodes[number];
 
-    if (node->backup == NULL || node->state != WORLD_DOWN)
+    if (node->backup == nullptr || node->state != WORLD_DOWN)
         return false;
     world_mend_crash(node);
     if (!put_back(node, way))
@@ -248,13 +248,13 @@ unsigned world_clone(struct world *world, unsigned number)
     struct virtual_disk_image *image;
     struct world_node *clone;
 
-    if (node->disk == NULL || node->is_observer || node->state != WORLD_DOWN ||
+    if (node->disk == nullptr || node->is_observer || node->state != WORLD_DOWN ||
         world->count == world->options.nodes_max)
         return UINT_MAX;
     world_mend_crash(node);
     clone = world_add_node(world, node->identity);
     image = virtual_disk_copy(node->disk, false);
-    if (image == NULL || !virtual_disk_restore(clone->disk, image))
+    if (image == nullptr || !virtual_disk_restore(clone->disk, image))
         abort();
     virtual_disk_image_destroy(image);
     clone->disk_is = CHECKER_SET_BACK_SEEN;
@@ -264,7 +264,7 @@ unsigned world_clone(struct world *world, unsigned number)
     clone->inviter = node->inviter;
     clone->has_double = true;
     node->has_double = true;
-    if (world_checker_of(clone) != NULL)
+    if (world_checker_of(clone) != nullptr)
         checker_cloned(world->checker, clone->number, number);
     world->stats.clones++;
     world_narrate(world, "n%u is a clone of n%u", clone->number + 1, number + 1);
@@ -282,7 +282,7 @@ void world_tell_names(struct world *world)
         int error;
 
         node->has_old_names = node->state == WORLD_PAUSED;
-        if (node->gossip == NULL || node->state != WORLD_UP || node->server != NULL)
+        if (node->gossip == nullptr || node->state != WORLD_UP || node->server != nullptr)
             continue;
         for (unsigned j = 0; j < JOINS && j < world->count; j++)
             if (j != i)
@@ -311,7 +311,7 @@ void world_move(struct world *world, unsigned number)
     struct world_node *node = &world->nodes[number];
 
     world_take_address(world, node);
-    if (node->transport != NULL)
+    if (node->transport != nullptr)
         virtual_network_rebind(world->network, number, &node->address);
     world->stats.moves++;
     world_narrate(world, "n%u moves to port %u", number + 1, node->address.port);
@@ -332,7 +332,7 @@ void world_relocate(struct world *world, unsigned number)
     struct world_node *node = &world->nodes[number];
 
     node->address = world_next_address(world, number);
-    if (node->transport != NULL)
+    if (node->transport != nullptr)
         virtual_network_rebind(world->network, number, &node->address);
     world_note_move(node);
     world->stats.moves++;
@@ -350,7 +350,7 @@ void world_set_nat(struct world *world, unsigned number, uint32_t timeout_ms)
 unsigned world_add_stopped(struct world *world)
 {
     return world->count == world->options.nodes_max ? UINT_MAX
-                                                    : world_add_node(world, NULL)->number;
+                                                    : world_add_node(world, nullptr)->number;
 }
 
 unsigned world_add(struct world *world)
@@ -376,7 +376,7 @@ void world_cut(struct world *world, unsigned from, unsigned to)
 
 void world_mend(struct world *world, unsigned from, unsigned to)
 {
-    if (!virtual_network_set_link(world->network, from, to, NULL))
+    if (!virtual_network_set_link(world->network, from, to, nullptr))
         abort();
     world_narrate(world, "the link from n%u to n%u is whole", from + 1, to + 1);
 }
@@ -419,7 +419,7 @@ void world_heal(struct world *world)
         for (unsigned j = 0; j < world->count; j++) {
             struct virtual_link link = virtual_network_link(world->network, i, j);
 
-            if (link.is_cut && !virtual_network_set_link(world->network, i, j, NULL))
+            if (link.is_cut && !virtual_network_set_link(world->network, i, j, nullptr))
                 abort();
         }
     }

@@ -17,7 +17,7 @@
 #include "gossip/library/lifecycle.h"
 #include "gossip/retention.h"
 
-enum { EXPLANATION_MAX = 256 };
+constexpr int EXPLANATION_MAX = 256;
 
 /* ---- Copies of a disk. ---- */
 
@@ -26,7 +26,7 @@ static struct virtual_disk *copy_disk(const struct virtual_disk *disk)
     struct virtual_disk_image *image = virtual_disk_copy(disk, false);
     struct virtual_disk *copy = virtual_disk_create(1);
 
-    if (image == NULL || copy == NULL || !virtual_disk_restore(copy, image))
+    if (image == nullptr || copy == nullptr || !virtual_disk_restore(copy, image))
         abort();
     virtual_disk_image_destroy(image);
     return copy;
@@ -74,7 +74,7 @@ static uint64_t digest_of(const struct virtual_disk *disk)
     struct trace trace = {1};
     struct gossip_store *store;
     int error =
-        virtual_disk_open_store(copy, WORLD_STORE_NAME, GOSSIP_SQLITE_OPEN, NULL, 0, &store);
+        virtual_disk_open_store(copy, WORLD_STORE_NAME, GOSSIP_SQLITE_OPEN, nullptr, 0, &store);
 
     if (error >= 0) {
         error = store->ops->load(store, digest_record, &trace);
@@ -106,7 +106,7 @@ bool world_flip(struct world *world, unsigned number, uint64_t lot, unsigned bit
     uint64_t size;
     uint64_t digest;
 
-    if (node->disk == NULL || node->state != WORLD_DOWN)
+    if (node->disk == nullptr || node->state != WORLD_DOWN)
         return false;
     world_mend_crash(node);
     size = virtual_disk_size(node->disk, name);
@@ -156,11 +156,11 @@ static int verify(struct world_node *node)
                                                       .time = &node->time,
                                                       .identity = node->identity,
                                                       .crypto = node->world->crypto},
-                             NULL, 0, 0, &gossip);
+                             nullptr, 0, 0, &gossip);
     if (error < 0) {
         note_fault(node, store->ops->explain(store));
     } else {
-        error = gossip_verify(gossip, note_fault, node, NULL);
+        error = gossip_verify(gossip, note_fault, node, nullptr);
         gossip_destroy(gossip);
     }
     if (error >= 0)
@@ -183,35 +183,36 @@ static void rebuild(struct world_node *node)
     struct world *world = node->world;
     struct virtual_disk *old = copy_disk(node->disk);
     struct virtual_disk *new = virtual_disk_create(1);
-    struct gossip_recovered recovered = {0};
+    struct gossip_recovered recovered = {};
     struct virtual_disk_image *image;
     struct gossip_store *store;
     struct gossip *gossip;
     int error;
 
-    if (new == NULL ||
-        virtual_disk_open_store(new, WORLD_STORE_NAME, GOSSIP_SQLITE_CREATE, NULL, 0, &store) < 0)
+    if (new == nullptr || virtual_disk_open_store(new, WORLD_STORE_NAME, GOSSIP_SQLITE_CREATE,
+                                                  nullptr, 0, &store) < 0)
         abort();
     error = lifecycle_create(&(struct gossip_options){.size = sizeof(struct gossip_options),
                                                       .store = store,
                                                       .time = &node->time,
                                                       .identity = node->identity,
                                                       .crypto = world->crypto},
-                             NULL, 0, 0, &gossip);
+                             nullptr, 0, 0, &gossip);
     if (error >= 0) {
         struct gossip_floor_recovery floor = {.size = sizeof(floor)};
 
-        error = gossip_recover_floor(gossip, show_salvage, old, NULL, NULL, &recovered, &floor);
-        if (error >= 0 && floor.lost > 0 && world->checker != NULL)
+        error =
+            gossip_recover_floor(gossip, show_salvage, old, nullptr, nullptr, &recovered, &floor);
+        if (error >= 0 && floor.lost > 0 && world->checker != nullptr)
             error = checker_lost_values(world->checker, store);
         gossip_destroy(gossip);
     }
     store->ops->close(store);
-    if (error < 0 && world->checker != NULL)
+    if (error < 0 && world->checker != nullptr)
         checker_report(world->checker, INVARIANT_BOUNDS, "n%u cannot be recovered: %s",
                        node->number + 1, gossip_strerror(error));
     image = virtual_disk_copy(new, false);
-    if (image == NULL || !virtual_disk_copy_back(node->disk, image))
+    if (image == nullptr || !virtual_disk_copy_back(node->disk, image))
         abort();
     virtual_disk_image_destroy(image);
     virtual_disk_destroy(new);
@@ -219,9 +220,9 @@ static void rebuild(struct world_node *node)
     /* The rebuilt store has another order of deliveries, so the old backup does not fit any more.
      */
     virtual_disk_image_destroy(node->backup);
-    node->backup = NULL;
+    node->backup = nullptr;
     node->disk_is = CHECKER_REBUILT;
-    if (world_checker_of(node) != NULL)
+    if (world_checker_of(node) != nullptr)
         checker_rebuilt(world->checker, node->number);
     node->cursor = 0;
     memset(node->joined, 0, sizeof(node->joined));
@@ -272,7 +273,7 @@ void world_look_after(struct world_node *node)
         rebuild(node);
         return;
     }
-    if (error < 0 && error != GOSSIP_ERR_NOT_FOUND && node->world->checker != NULL)
+    if (error < 0 && error != GOSSIP_ERR_NOT_FOUND && node->world->checker != nullptr)
         checker_report(node->world->checker, INVARIANT_BOUNDS, "n%u cannot be verified: %s",
                        node->number + 1, gossip_strerror(error));
     /* The log ends at a wrong checksum. The last commits are gone, and the store does not notice.
@@ -308,7 +309,7 @@ static int look_at(void *context, const struct gossip_record *record)
     const struct gossip_meta_record *meta = &record->as.meta;
     const struct gossip_author_record *author = &record->as.author;
 
-    if (record->kind == GOSSIP_RECORD_META && meta->bytes == NULL) {
+    if (record->kind == GOSSIP_RECORD_META && meta->bytes == nullptr) {
         look->is_marked =
             look->is_marked ||
             ((strcmp(meta->name, "backup") == 0 || strcmp(meta->name, "evidence") == 0) &&
@@ -327,7 +328,7 @@ static int look_at(void *context, const struct gossip_record *record)
         if (look->has_epoch && memcmp(author->epoch, look->epoch, GOSSIP_EPOCH_SIZE) == 0)
             look->have = author->have;
         look->knows_epoch =
-            look->knows_epoch || (look->side != NULL &&
+            look->knows_epoch || (look->side != nullptr &&
                                   memcmp(author->epoch, look->side->epoch, GOSSIP_EPOCH_SIZE) == 0);
     }
     return GOSSIP_OK;
@@ -342,7 +343,7 @@ int world_find_evidence(struct world_node *node, bool *ret_any)
     int error = store->ops->fingerprint(store, look.fingerprint);
 
     if (has_side != GOSSIP_OK)
-        look.side = NULL;
+        look.side = nullptr;
     if (error >= 0)
         error = store->ops->load(store, look_at, &look);
     if (error < 0)

@@ -58,7 +58,7 @@ static int copy_kept(void *context, const struct gossip_record *record)
 int world_forget(struct world_node *node)
 {
     struct copying copying = {.key = gossip_identity_key(node->identity)};
-    struct gossip_side side = {0};
+    struct gossip_side side = {};
     struct gossip_store *kept;
     int error = node->store->ops->load(node->store, find_epoch, &copying);
 
@@ -69,12 +69,12 @@ int world_forget(struct world_node *node)
     copying.to = kept;
     error = node->store->ops->load(node->store, copy_kept, &copying);
     node->store->ops->close(node->store);
-    node->store = NULL;
+    node->store = nullptr;
     if (error >= 0)
-        error = virtual_disk_remove_store(node->disk, WORLD_STORE_NAME, NULL, 0);
+        error = virtual_disk_remove_store(node->disk, WORLD_STORE_NAME, nullptr, 0);
     if (error >= 0)
-        error = virtual_disk_open_store(node->disk, WORLD_STORE_NAME, GOSSIP_SQLITE_CREATE, NULL, 0,
-                                        &node->store);
+        error = virtual_disk_open_store(node->disk, WORLD_STORE_NAME, GOSSIP_SQLITE_CREATE, nullptr,
+                                        0, &node->store);
     copying.to = node->store;
     if (error >= 0)
         error = kept->ops->load(kept, copy_kept, &copying);

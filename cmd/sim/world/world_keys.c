@@ -24,10 +24,10 @@ int world_read_during_sync(void *context, int (*sync)(void *file), void *file)
     struct world *world = node->world;
     char key[GOSSIP_VALUE_KEY_MAX + 1];
     struct gossip_query query = {.size = sizeof(query), .partial = true};
-    struct gossip_values *values = NULL;
+    struct gossip_values *values = nullptr;
 
-    if (world->options.keys == 0 || node->state != WORLD_UP || node->gossip == NULL ||
-        !host_is_saving(node->gossip) || world->checker == NULL ||
+    if (world->options.keys == 0 || node->state != WORLD_UP || node->gossip == nullptr ||
+        !host_is_saving(node->gossip) || world->checker == nullptr ||
         checker_violation(world->checker)->invariant != INVARIANT_NONE)
         return sync(file);
     /* The checker learns of the batch only after the save. An error of the disk fails that too. */

@@ -6,12 +6,11 @@
 
 #include "store/virtual/virtual_vfs.h"
 
-enum {
-    /* Runs take no virtual time. So a program that writes one event after the other gets this many
-     * runs in a millisecond, as on a very fast disk. */
-    RUNS_A_MS = 20,
-    HURRIED_MAX_MS = 2500, /* A program that needs all of them for so long will never stop. */
-};
+/* Runs take no virtual time. So a program that writes one event after the other gets this many
+ * runs in a millisecond, as on a very fast disk. */
+constexpr int RUNS_A_MS = 20;
+/* A program that needs all of them for so long will never stop. */
+constexpr int HURRIED_MAX_MS = 2500;
 
 void world_set_program(struct world *world, const struct world_program *program)
 {
@@ -20,7 +19,7 @@ void world_set_program(struct world *world, const struct world_program *program)
 
 enum requester world_requester(const struct world *world)
 {
-    return world->program.start != NULL ? REQUESTER_SERVER : REQUESTER_PROGRAM;
+    return world->program.start != nullptr ? REQUESTER_SERVER : REQUESTER_PROGRAM;
 }
 
 void world_wake_program(struct gossip_time *time, uint32_t ms)
@@ -44,7 +43,7 @@ static void check_closed(struct world_node *node)
 {
     const char *file = virtual_vfs_open_file(node->vfs);
 
-    if (file != NULL)
+    if (file != nullptr)
         snprintf(node->world->obstacle, sizeof(node->world->obstacle),
                  "the program has left the file %s open: finalize all statements and close it in "
                  "end(), and before start() fails",
@@ -72,11 +71,11 @@ void world_start_program(struct world_node *node)
     const struct world_program *program = &node->world->program;
     int result;
 
-    if (program->start == NULL)
+    if (program->start == nullptr)
         return;
-    if (node->vfs == NULL)
+    if (node->vfs == nullptr)
         node->vfs = virtual_vfs_create(node->disk, &node->time);
-    if (node->vfs == NULL || notices_copy_from_now(node->gossip) < 0)
+    if (node->vfs == nullptr || notices_copy_from_now(node->gossip) < 0)
         abort(); /* No memory. */
     node->turn_ms = node->world->now_ms + PROGRAM_TURN_MS;
     result =
@@ -125,7 +124,7 @@ void world_end_program(struct world_node *node)
 
 void world_destroy_disk(struct world_node *node)
 {
-    if (node->vfs != NULL && virtual_vfs_open_file(node->vfs) != NULL) {
+    if (node->vfs != nullptr && virtual_vfs_open_file(node->vfs) != nullptr) {
         /* The program may still close it. */
         virtual_vfs_abandon(node->vfs);
         virtual_disk_crash(node->disk);
@@ -143,7 +142,7 @@ int world_follow_events(struct world_node *node)
 
     while ((found = gossip_event_after(node->gossip, node->cursor, &event)) == 1) {
         node->cursor = event.delivery;
-        if (event_is_for_applications(&event) && world->application != NULL)
+        if (event_is_for_applications(&event) && world->application != nullptr)
             world->application(world->application_context, node->number, &event);
     }
     return found;

@@ -20,11 +20,11 @@ static int prune_once(struct world_node *node, const struct gossip_retention *re
     if (node->is_restored)
         rules.alone_ms = GOSSIP_ALONE_MS;
     *ret_pruned = (struct gossip_pruned){.size = sizeof(*ret_pruned)};
-    if (checker != NULL)
+    if (checker != nullptr)
         checker_set_retention(checker, retention);
     error = gossip_prune(node->gossip, &rules, ret_pruned);
-    if (checker != NULL)
-        checker_set_retention(checker, NULL);
+    if (checker != nullptr)
+        checker_set_retention(checker, nullptr);
     if (ret_pruned->events > 0)
         world_narrate(world, "n%u prunes %" PRIu64 " events", node->number + 1, ret_pruned->events);
     if (node->gossip->failed < 0)
@@ -68,7 +68,7 @@ void world_keep(struct world *world, unsigned number, const struct gossip_retent
 {
     struct world_node *node = &world->nodes[number];
 
-    node->retention = retention == NULL ? (struct gossip_retention){0} : *retention;
+    node->retention = retention == nullptr ? (struct gossip_retention){} : *retention;
     node->prune_every_ms = every_ms;
     node->prune_ms = 0;
     world_wake(world, node);
@@ -116,11 +116,10 @@ bool world_take_floor(struct world *world, unsigned giver, unsigned number)
 }
 
 /* A disk that was filled has room for an export only if that is smaller than what is left. */
-static int saver_write(struct gossip_saver *base, const uint8_t *bytes, size_t size)
+static int saver_write(struct gossip_saver *base, const uint8_t *, size_t size)
 {
     struct world_saver *saver = (struct world_saver *)base;
 
-    (void)bytes;
     saver->size += size;
     return saver->node->is_short_of_room && saver->size > saver->node->room ? GOSSIP_ERR_FULL
                                                                             : GOSSIP_OK;
@@ -135,7 +134,7 @@ static int saver_finish(struct gossip_saver *base, const char **ret_name)
 {
     struct world_node *node = ((struct world_saver *)base)->node;
 
-    if (world_checker_of(node) != NULL)
+    if (world_checker_of(node) != nullptr)
         checker_exported(node->world->checker, node->number);
     node->world->stats.exports++;
     saver_discard(base);

@@ -11,7 +11,7 @@
 /* A reader skips what the entries cover, so it may use no entry that the long form lacks. */
 static int compare(struct world_node *node, const struct cursor_forms *forms, bool is_writer)
 {
-    struct token found = {0};
+    struct token found = {};
     int error = short_token_expand(node->gossip->node, &forms->brief, &found);
     const struct token *used = error < 0 ? &forms->brief : &found;
     size_t same = 0;
@@ -39,7 +39,7 @@ int world_check_cursors(struct world_node *node, const char *cursor)
     const uint8_t *cluster = gossip_identity_cluster(node->identity);
     struct world *world = node->world;
     struct cursor_forms *own = &world->cursors[node->number % WORLD_CURSORS];
-    char *text = NULL;
+    char *text = nullptr;
     int error = GOSSIP_OK;
 
     for (size_t i = 0; i < WORLD_CURSORS && error >= 0; i++)
@@ -48,11 +48,11 @@ int world_check_cursors(struct world_node *node, const char *cursor)
     token_clear(&own->whole);
     token_clear(&own->brief);
     if (error >= 0)
-        error = token_decode(TOKEN_CURSOR, cluster, cursor, &own->whole, NULL);
+        error = token_decode(TOKEN_CURSOR, cluster, cursor, &own->whole, nullptr);
     if (error >= 0)
         error = short_token_make(node->gossip->node, &own->whole, cursor, &text);
     if (error >= 0)
-        error = token_decode(TOKEN_CURSOR, cluster, text, &own->brief, NULL);
+        error = token_decode(TOKEN_CURSOR, cluster, text, &own->brief, nullptr);
     if (error >= 0)
         error = compare(node, own, true);
     free(text);

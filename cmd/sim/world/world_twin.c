@@ -29,16 +29,15 @@ static void remove_others(struct twin *, const struct gossip_author_record *)
 {
 }
 
-static void close_twin(struct twin *base)
+static void close_twin(struct twin *)
 {
-    (void)base;
 }
 
 struct twin *world_twin(struct world_node *node)
 {
     static const struct twin_ops ops = {read_twin, write_twin, remove_others, close_twin};
 
-    if (node->twin.base.ops == NULL || node->twin.reboots != node->reboots)
+    if (node->twin.base.ops == nullptr || node->twin.reboots != node->reboots)
         node->twin = (struct world_twin){.base.ops = &ops, .reboots = node->reboots};
     return &node->twin.base;
 }

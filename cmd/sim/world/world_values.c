@@ -32,7 +32,7 @@ bool world_read(struct world *world, unsigned number, const struct gossip_query 
                 char **ret_context)
 {
     struct world_node *node = &world->nodes[number];
-    struct gossip_values *values = NULL;
+    struct gossip_values *values = nullptr;
     struct gossip_query partial = *query;
     int error;
 
@@ -40,8 +40,8 @@ bool world_read(struct world *world, unsigned number, const struct gossip_query 
         return false;
     partial.partial = true;
     error = gossip_values_open(node->gossip, &partial, &values);
-    if (error >= 0 && world_checker_of(node) != NULL) {
-        struct gossip_values *strict = NULL;
+    if (error >= 0 && world_checker_of(node) != nullptr) {
+        struct gossip_values *strict = nullptr;
         int opened;
 
         partial.partial = false;
@@ -55,7 +55,7 @@ bool world_read(struct world *world, unsigned number, const struct gossip_query 
                              opened);
         error = checker_read_values(world->checker, number, query, values);
     }
-    if (error >= 0 && ret_context != NULL)
+    if (error >= 0 && ret_context != nullptr)
         *ret_context = room_string(gossip_values_context(values));
     gossip_values_close(values);
     return world_end_read(node, error);
@@ -64,9 +64,9 @@ bool world_read(struct world *world, unsigned number, const struct gossip_query 
 char *world_context(struct world *world, unsigned number, const char *key)
 {
     const struct gossip_query query = {.size = sizeof(query), .key = key};
-    char *context = NULL;
+    char *context = nullptr;
 
-    return world_read(world, number, &query, &context) ? context : NULL;
+    return world_read(world, number, &query, &context) ? context : nullptr;
 }
 
 char *world_cursor(struct world *world, unsigned number)
@@ -76,15 +76,15 @@ char *world_cursor(struct world *world, unsigned number)
     int error;
 
     if (!world_can_read(node) || !world_end_read(node, gossip_cursor(node->gossip, &cursor)))
-        return NULL;
-    if (world_checker_of(node) == NULL)
+        return nullptr;
+    if (world_checker_of(node) == nullptr)
         return cursor;
     checker_read_cursor(world->checker, number, cursor);
     error = world_check_cursors(node, cursor);
     if (error >= 0 || world_end_read(node, error))
         return cursor;
     free(cursor);
-    return NULL;
+    return nullptr;
 }
 
 bool world_read_sum(struct world *world, unsigned number, const char *key, int64_t *ret_sum,
@@ -102,7 +102,7 @@ bool world_read_sum(struct world *world, unsigned number, const char *key, int64
         error == GOSSIP_ERR_INVALID)
         error = GOSSIP_OK;
     /* A script may put any key below a counter, and add any amount. */
-    if (error >= 0 && world_checker_of(node) != NULL &&
+    if (error >= 0 && world_checker_of(node) != nullptr &&
         (*ret_error >= 0 || *ret_error == GOSSIP_ERR_STALE))
         checker_read_sum(world->checker, number, key, *ret_error, *ret_sum);
     return world_end_read(node, error);
@@ -137,7 +137,7 @@ void world_check_census(struct world *world, unsigned number)
     uint64_t known[3] = {};
     int error;
 
-    if (!world_can_read(node) || node->gossip->is_saving || world_checker_of(node) == NULL)
+    if (!world_can_read(node) || node->gossip->is_saving || world_checker_of(node) == nullptr)
         return;
     error = count_listed(node->gossip, 0, all);
     while (error >= 0 && !census_is_current(node->gossip))
@@ -154,16 +154,16 @@ void world_check_census(struct world *world, unsigned number)
 
 void world_read_all(struct world *world)
 {
-    enum { PATIENCE_MS = 1000 };
+    constexpr int PATIENCE_MS = 1000;
     static const struct gossip_query all = {
         .size = sizeof(all), .key = "", .match = GOSSIP_MATCH_PREFIX, .with_deletes = true};
 
     for (unsigned i = 0; i < world->count; i++) {
-        if (world->nodes[i].state != WORLD_UP || world_checker_of(&world->nodes[i]) == NULL ||
-            world_read(world, i, &all, NULL))
+        if (world->nodes[i].state != WORLD_UP || world_checker_of(&world->nodes[i]) == nullptr ||
+            world_read(world, i, &all, nullptr))
             continue;
         world_run(world, PATIENCE_MS);
-        if (!world_read(world, i, &all, NULL))
+        if (!world_read(world, i, &all, nullptr))
             checker_report(world->checker, INVARIANT_VALUES,
                            "n%u still shows no values after %d ms", i + 1, PATIENCE_MS);
     }
@@ -174,7 +174,7 @@ static bool trace_values(struct world_node *node, struct trace *trace)
     static const struct gossip_query all = {
         .size = sizeof(all), .key = "", .match = GOSSIP_MATCH_PREFIX, .partial = true};
     struct gossip_value value = {.size = sizeof(value)};
-    struct gossip_values *values = NULL;
+    struct gossip_values *values = nullptr;
     int found = gossip_values_open(node->gossip, &all, &values);
 
     while (found >= 0 && (found = gossip_values_next(values, &value)) == 1) {
@@ -188,7 +188,7 @@ static bool trace_values(struct world_node *node, struct trace *trace)
 
 bool world_values_differ(struct world *world, unsigned first, unsigned second)
 {
-    struct trace traces[2] = {{0}};
+    struct trace traces[2] = {{}};
 
     return world_can_read(&world->nodes[first]) && trace_values(&world->nodes[first], &traces[0]) &&
            world_can_read(&world->nodes[second]) &&
@@ -201,7 +201,7 @@ void world_judge_finality(struct world *world)
     size_t count = 0;
 
     for (unsigned i = 0; i < world->count; i++) {
-        if (world_takes_part(world, i) && world_checker_of(&world->nodes[i]) != NULL)
+        if (world_takes_part(world, i) && world_checker_of(&world->nodes[i]) != nullptr)
             nodes[count++] = i;
     }
     for (size_t i = 0; i < count; i++) {
@@ -221,7 +221,7 @@ bool world_values_agree(struct world *world)
 
     for (unsigned i = 0, seen = 0; i < world->count; i++) {
         struct world_node *node = &world->nodes[i];
-        struct trace trace = {0};
+        struct trace trace = {};
 
         if (!world_takes_part(world, i) || node->is_observer)
             continue;

@@ -8,7 +8,7 @@
 #include "cmd/base/allocate.h"
 
 /* Escapes can double the bytes of keys and values, and each line has a few more. */
-enum { BYTES_MAX = API_BODY_MAX / 2 - 32 * BATCHER_ROWS_MAX };
+constexpr int BYTES_MAX = API_BODY_MAX / 2 - 32 * BATCHER_ROWS_MAX;
 
 #define DOT     "\"dot\":\""
 #define WRITTEN "{" DOT
@@ -73,7 +73,7 @@ static enum exit_code take_line(struct batcher *batcher, const struct batcher_it
                                 const char *line, enum exit_code code)
 {
     struct batcher_result result = {.key = item->row.key, .tag = item->tag, .json = line};
-    struct text text = {0};
+    struct text text = {};
 
     if (begins(line, WRITTEN) && strchr(line, '}')) {
         text_add_bytes(&text, line + strlen(WRITTEN), strcspn(line + strlen(WRITTEN), "\""));
@@ -109,7 +109,7 @@ static enum exit_code send_alone(struct batcher *batcher, const struct batcher_i
 {
     const struct batch_row *row = &item->row;
     struct ask question = batcher->question;
-    struct text answer = {0};
+    struct text answer = {};
     enum exit_code code;
 
     question.method = row->deletes ? "DELETE" : "PUT";
@@ -118,7 +118,7 @@ static enum exit_code send_alone(struct batcher *batcher, const struct batcher_i
     question.size = row->size;
     question.context = row->context;
     question.received_by = received_by;
-    question.seen = is_plain_put(row) || batcher->has_seen_deletes ? batcher->seen : NULL;
+    question.seen = is_plain_put(row) || batcher->has_seen_deletes ? batcher->seen : nullptr;
     question.is_conditional =
         row->condition != GOSSIP_ALWAYS || (row->deletes && !row->context && !question.seen);
     question.whole = row->condition != GOSSIP_ALWAYS || received_by > 0;
@@ -140,7 +140,7 @@ static enum exit_code send_alone(struct batcher *batcher, const struct batcher_i
 static enum exit_code request_batch(struct batcher *batcher, struct text *ret_answer)
 {
     struct ask question = batcher->question;
-    struct text body = {0};
+    struct text body = {};
     bool has_only_puts = true;
     enum exit_code code;
 
@@ -237,7 +237,7 @@ static enum exit_code send_together(struct batcher *batcher, size_t first, size_
 
 enum exit_code batcher_flush(struct batcher *batcher)
 {
-    struct text answer = {0};
+    struct text answer = {};
     enum exit_code code;
 
     if (batcher->count == 0)
@@ -340,13 +340,13 @@ enum exit_code batcher_add_conflict(struct batcher *batcher, const struct json_v
 void batcher_clear(struct batcher *batcher)
 {
     free(batcher->items);
-    batcher->items = NULL;
+    batcher->items = nullptr;
     batcher->count = batcher->capacity = batcher->bytes = 0;
 }
 
 void batcher_warn_of_budget(const char *verb, const char *directory)
 {
-    struct text answer = {0};
+    struct text answer = {};
 
     if (ask(&(struct ask){.method = "GET",
                           .path = "/v1/status",

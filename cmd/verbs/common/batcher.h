@@ -11,7 +11,7 @@
 #include "cmd/verbs/common/ask.h"
 
 /* Of one request. More rows gain little, and keep other clients waiting. */
-enum { BATCHER_ROWS_MAX = 1024 };
+constexpr int BATCHER_ROWS_MAX = 1024;
 
 /* What some keys begin with. All zero: there was no key yet. */
 struct shared_prefix {

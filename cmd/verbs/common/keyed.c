@@ -62,7 +62,7 @@ static bool take_block(void *taker, const char *data, size_t size)
 {
     struct lines *lines = taker;
 
-    for (const char *end; !lines->is_unreadable && (end = memchr(data, '\n', size)) != NULL;
+    for (const char *end; !lines->is_unreadable && (end = memchr(data, '\n', size)) != nullptr;
          data = end + 1) {
         text_add_bytes(&lines->line, data, (size_t)(end - data));
         lines->is_unreadable =
@@ -124,7 +124,7 @@ void keyed_read_once(struct command_line *line, void *field)
 
 enum exit_code keyed_complain_of_none(const char *key)
 {
-    struct text name = {0};
+    struct text name = {};
 
     text_add_quoted(&name, key);
     if (key[strlen(key) - 1] == '/' && !name.failed)
@@ -140,11 +140,11 @@ enum exit_code keyed_complain_of_none(const char *key)
 enum exit_code keyed_print_value(const void *data, size_t size)
 {
     const char *bytes = data;
-    struct text text = {0};
+    struct text text = {};
     size_t start = 0;
 
     if (size == 0 || !isatty(STDOUT_FILENO))
-        return output_write(&(struct output){0}, data, size);
+        return output_write(&(struct output){}, data, size);
     for (size_t i = 0; i < size; i++) {
         if (bytes[i] != '\n' && bytes[i] != '\t')
             continue;

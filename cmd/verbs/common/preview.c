@@ -10,7 +10,10 @@
 #include "cmd/base/ticker.h"
 #include "cmd/base/units.h"
 
-enum { CHANGES_SHOWN = 10, BYTES_SHOWN = 60, KEY_COLUMN = 8, VALUE_COLUMN = 28 };
+constexpr int CHANGES_SHOWN = 10;
+constexpr int BYTES_SHOWN = 60;
+constexpr int KEY_COLUMN = 8;
+constexpr int VALUE_COLUMN = 28;
 
 static const char *const words[PREVIEW_KINDS] = {"new", "changed", "deleted", "equal"};
 
@@ -89,7 +92,7 @@ void preview_note(struct preview *preview, const char *key, const struct json_va
 
 void preview_tell(const struct preview *preview, const char *verb)
 {
-    struct text counts = {0};
+    struct text counts = {};
 
     ticker_erase();
     fputs(room_text(&preview->first), stderr);
@@ -110,5 +113,5 @@ void preview_put_counts(const struct preview *preview, struct text *json)
 void preview_clear(struct preview *preview)
 {
     text_clear(&preview->first);
-    *preview = (struct preview){0};
+    *preview = (struct preview){};
 }

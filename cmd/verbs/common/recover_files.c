@@ -10,14 +10,16 @@
 
 #include "store/base/lock.h"
 
-enum { COPY_BLOCK = 65536, STAMPS_MAX = 100 };
+constexpr int COPY_BLOCK = 65536;
+constexpr int STAMPS_MAX = 100;
 
 /* The files of a store, by the endings of their names. The database comes first: without it,
  * nobody opens the others. */
 static const char *const endings[] = {"",        "-wal",      "-shm",        "-journal",    ".side",
                                       ".marker", ".side.new", ".marker.new", RESCUED_ENDING};
 
-enum { ENDING_COUNT = sizeof(endings) / sizeof(endings[0]), NAME_SIZE = 128 };
+constexpr int ENDING_COUNT = sizeof(endings) / sizeof(endings[0]);
+constexpr int NAME_SIZE = 128;
 
 [[nodiscard]] static enum exit_code sync_directory(const struct directory *directory)
 {
@@ -93,7 +95,7 @@ enum exit_code aside_clean(const struct directory *directory)
  * number of zeros in block; -1 if the read failed for another reason than the disk. */
 static ssize_t pass_over(int in, char *block)
 {
-    enum { PAGE = 4096 };
+    constexpr int PAGE = 4096;
 
     if (errno != EIO || lseek(in, PAGE, SEEK_CUR) < 0)
         return -1;
@@ -165,7 +167,7 @@ static enum exit_code find_stamp(const struct directory *directory,
 {
     char base[24];
     char name[NAME_SIZE];
-    time_t now = time(NULL);
+    time_t now = time(nullptr);
     struct tm utc;
     bool taken = true;
 

@@ -18,7 +18,7 @@
 /* The final name of ASIDE_WAITING is that of the old store, the stamp, and this ending. */
 #define ASIDE_WAITING_ENDING ".waiting"
 
-enum { ASIDE_STAMP_SIZE = 40 };
+constexpr int ASIDE_STAMP_SIZE = 40;
 
 /* Locks the store, so that no node and no other verb can open it, until lock_release(). */
 enum exit_code aside_lock(const struct directory *directory, int *ret_lock);

@@ -13,7 +13,7 @@ enum exit_code request_run(struct command_line *line)
                            .ends = request->ends,
                            .unsure = request->unsure};
 
-    if (!command_line_read(line, NULL) || !command_line_check(line, count, count))
+    if (!command_line_read(line, nullptr) || !command_line_check(line, count, count))
         return line->code;
     question.plain = !line->json;
     for (int i = 0; i < count; i++)
@@ -21,6 +21,6 @@ enum exit_code request_run(struct command_line *line)
     if (request->sends_cluster_key)
         return ask_with_cluster_key(&question, line->directory, line->values[0]);
     for (size_t i = 0; options && options[i].name; i++)
-        ask_add(&question, options[i].name, line->given >> i & 1 ? "1" : NULL);
+        ask_add(&question, options[i].name, line->given >> i & 1 ? "1" : nullptr);
     return ask(&question, line->directory);
 }

@@ -14,7 +14,7 @@ void undo_hint_note(struct undo_hint *hint, const char *key, const char *dot)
     size_t name = strcspn(dot, ":") + 1;
 
     if (dot[name - 1] && strncmp(before, dot, name) == 0) {
-        if (strtoull(before + name, NULL, 10) + 1 != strtoull(dot + name, NULL, 10))
+        if (strtoull(before + name, nullptr, 10) + 1 != strtoull(dot + name, nullptr, 10))
             hint->has_gaps = true;
         hint->ranges.size = hint->last;
     } else {
@@ -33,7 +33,7 @@ void undo_hint_put(const struct undo_hint *hint, struct text *json)
 
 static void tell(const struct undo_hint *hint, const char *directory, const char *range)
 {
-    struct text words = {0};
+    struct text words = {};
 
     text_add_quoted(&words, directory);
     text_add(&words, " ");
@@ -57,5 +57,5 @@ void undo_hint_finish(struct undo_hint *hint, const char *directory)
     for (char *rest = hint->ranges.data; rest && isatty(STDERR_FILENO);)
         tell(hint, directory, strsep(&rest, " "));
     text_clear(&hint->ranges);
-    *hint = (struct undo_hint){0};
+    *hint = (struct undo_hint){};
 }

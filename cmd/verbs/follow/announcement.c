@@ -3,10 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum {
-    DISPUTES_MAX = 3,   /* Times that we correct another writer. */
-    MEMORY_ROUNDS = 60, /* After so many intervals, we forget disputes and twins. */
-};
+constexpr int DISPUTES_MAX = 3;   /* Times that we correct another writer. */
+constexpr int MEMORY_ROUNDS = 60; /* After so many intervals, we forget disputes and twins. */
 
 bool announcement_follow(struct announcement *announcement, const struct check *check)
 {
@@ -121,7 +119,7 @@ static void take_string(char **to, char **from)
 {
     free(*to);
     *to = *from;
-    *from = NULL;
+    *from = nullptr;
 }
 
 void announcement_remember(struct announcement *announcement, struct reading *reading,
@@ -155,7 +153,7 @@ void announcement_remember(struct announcement *announcement, struct reading *re
 void announcement_note_write(struct announcement *announcement)
 {
     free(announcement->own_context);
-    announcement->own_context = NULL;
+    announcement->own_context = nullptr;
 }
 
 void announcement_clear(struct announcement *announcement)

@@ -11,7 +11,7 @@
 #include "cmd/answers/json.h"
 #include "cmd/verbs/follow/check.h"
 
-enum { RENEWALS_IN_A_TTL = 3 };
+constexpr int RENEWALS_IN_A_TTL = 3;
 
 enum goal {
     GOAL_NONE,

@@ -13,7 +13,8 @@
 #include "gossip/base/crypto.h"
 #include "gossip/base/least.h"
 
-enum { QUIET_MS = 200, LATEST_MS = 5000 };
+constexpr int QUIET_MS = 200;
+constexpr int LATEST_MS = 5000;
 
 #define NEVER UINT64_MAX
 
@@ -156,17 +157,16 @@ static enum exit_code run(struct reloading *reloading)
     job->input = start;
     job->input_size = reloading->values.size - (size_t)(start - reloading->values.data);
     signals_to_end(&signals);
-    sigprocmask(SIG_BLOCK, &signals, NULL);
+    sigprocmask(SIG_BLOCK, &signals, nullptr);
     code = program_try(reloading->program, job);
-    sigprocmask(SIG_UNBLOCK, &signals, NULL);
+    sigprocmask(SIG_UNBLOCK, &signals, nullptr);
     reloading->retry_ms = job->is_done ? NEVER : now_ms() + job->pause_ms;
     return code;
 }
 
 /* Between two runs there is nothing to save. */
-static void end_at_once(int number)
+static void end_at_once(int)
 {
-    (void)number;
     _exit(EXIT_OK);
 }
 
@@ -174,13 +174,13 @@ static void prepare_signals(struct program *program, const char *directory)
 {
     sigset_t signals;
 
-    sigprocmask(SIG_BLOCK, NULL, &program->mask);
+    sigprocmask(SIG_BLOCK, nullptr, &program->mask);
     program_prepare(program, "view", directory);
     signals_to_end(&signals);
     for (int number = 1; number < NSIG; number++)
         if (sigismember(&signals, number) == 1)
             signal(number, end_at_once);
-    sigprocmask(SIG_UNBLOCK, &signals, NULL);
+    sigprocmask(SIG_UNBLOCK, &signals, nullptr);
 }
 
 enum exit_code view_command_run(struct view_follower *follower, struct program *program)

@@ -9,7 +9,7 @@ char *view_line_cursor(char *line)
 {
     const char *start = *line == '{' ? "{\"current\":\"" : "current\t";
 
-    return strncmp(line, start, strlen(start)) == 0 ? line + strlen(start) : NULL;
+    return strncmp(line, start, strlen(start)) == 0 ? line + strlen(start) : nullptr;
 }
 
 static bool take_block(void *taker, const char *data, size_t size)
@@ -36,7 +36,7 @@ enum exit_code view_follower_ask(struct view_follower *follower, struct ask ques
 
     question.take = take_block;
     question.taker = follower;
-    question.reconnect = follower->reconnects ? &follower->reconnect : NULL;
+    question.reconnect = follower->reconnects ? &follower->reconnect : nullptr;
     code = ask(&question, follower->directory);
     if (follower->lines.failed) {
         complain("no memory for a value; free some and try again");
@@ -60,6 +60,6 @@ enum exit_code view_follower_outlast(struct view_follower *follower, enum exit_c
     follower->is_away = is_away;
     if (!follower->reconnects)
         return EXIT_NO_NODE;
-    nanosleep(&(struct timespec){.tv_nsec = REMOTE_RETRY_MS * 1000000L}, NULL);
+    nanosleep(&(struct timespec){.tv_nsec = REMOTE_RETRY_MS * 1000000L}, nullptr);
     return EXIT_OK;
 }

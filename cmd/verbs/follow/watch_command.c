@@ -48,7 +48,7 @@ static bool prepare(const void *context)
 /* If a watch is killed, the programs of its run keep the lock until they end. */
 static enum exit_code lock_run(struct program *program, const char *cursor_file, struct job *job)
 {
-    enum { AGAIN_MS = 100 };
+    constexpr int AGAIN_MS = 100;
     enum exit_code code = EXIT_LOCKED;
 
     for (bool is_first = true; code == EXIT_LOCKED && !program->is_interrupted; is_first = false) {
@@ -88,12 +88,12 @@ enum exit_code watch_command_run(struct program *program, const char *cursor_fil
 {
     struct job job = {.lock = -1};
     struct json_event *event = &job.logged.event;
-    struct text cursor = {0};
+    struct text cursor = {};
     enum exit_code code = EXIT_INPUT_OUTPUT;
     bool is_read;
 
     *ret_is_done = false;
-    json_open(&job.clock, NULL);
+    json_open(&job.clock, nullptr);
     is_read = json_read_logged(line, size, add_entry, &job.clock, &job.logged) &&
               json_read_cursor(line, size, &cursor);
     json_close(&job.clock);

@@ -27,19 +27,17 @@
 #include "cmd/verbs/common/ask.h"
 #include "gossip/gossip.h"
 
-enum {
-    BLOCK_SIZE = 65536,
-    /* PIPE_BUF: if poll() says that a pipe is writable, it takes so many bytes without blocking. */
-    PIPE_ROOM = 4096,
-    SAVE_MS = 200, /* The time between two writes of the cursor file. */
-    /* With --confirm: stop reading events if so many shown ones are not confirmed. */
-    AHEAD_MAX = 1000,
-    /* A confirmation may repeat its event. Endless input without a line is refused. */
-    CONFIRMATION_MAX = 16 << 20,
-    /* A node that starts in the directory wakes us. One behind a proxy's socket does not. */
-    SOCKET_RETRY_MS = 1000,
-    CURSOR_SHOWN_MAX = 256 /* Errors do not show a longer cursor. */
-};
+constexpr int BLOCK_SIZE = 65536;
+/* PIPE_BUF: if poll() says that a pipe is writable, it takes so many bytes without blocking. */
+constexpr int PIPE_ROOM = 4096;
+constexpr int SAVE_MS = 200; /* The time between two writes of the cursor file. */
+/* With --confirm: stop reading events if so many shown ones are not confirmed. */
+constexpr int AHEAD_MAX = 1000;
+/* A confirmation may repeat its event. Endless input without a line is refused. */
+constexpr int CONFIRMATION_MAX = 16 << 20;
+/* A node that starts in the directory wakes us. One behind a proxy's socket does not. */
+constexpr int SOCKET_RETRY_MS = 1000;
+constexpr int CURSOR_SHOWN_MAX = 256; /* Errors do not show a longer cursor. */
 
 #define NOW "now"
 
@@ -151,7 +149,7 @@ static void take_confirmations(struct watch *watch, const char *data, size_t siz
     const char *end_of_data = data + size;
 
     watch->heard += size;
-    while ((data = memchr(data, '\n', (size_t)(end_of_data - data))) != NULL) {
+    while ((data = memchr(data, '\n', (size_t)(end_of_data - data))) != nullptr) {
         data++;
         watch->heard = (size_t)(end_of_data - data);
         if (confirm_next(watch))
@@ -343,14 +341,14 @@ static void set_cursor(struct watch *watch, const char *cursor, size_t size)
  * the number of lines. */
 static uint64_t print_text(struct watch *watch, const char *data, size_t size)
 {
-    struct text lines = {0};
-    const char *cursor = NULL;
+    struct text lines = {};
+    const char *cursor = nullptr;
     size_t cursor_size = 0;
     uint64_t count = 0;
 
     while (size > 0) {
         const char *newline = memchr(data, '\n', size);
-        const char *space = newline ? memchr(data, ' ', (size_t)(newline - data)) : NULL;
+        const char *space = newline ? memchr(data, ' ', (size_t)(newline - data)) : nullptr;
 
         if (!space) {
             complain("the node on %s does not answer as a node of this version does",
@@ -378,7 +376,7 @@ static uint64_t print_text(struct watch *watch, const char *data, size_t size)
 /* The same for JSON, where the cursor is a field and stays. */
 static uint64_t print_json(struct watch *watch, const char *data, size_t size)
 {
-    struct text cursor = {0};
+    struct text cursor = {};
     bool is_read = true;
     uint64_t count = 0;
 
@@ -410,7 +408,7 @@ static uint64_t run_commands(struct watch *watch, const char *data, size_t size)
     uint64_t count = 0;
 
     for (const char *line = data, *next; line < data + size && !watch->ended; line = next) {
-        struct text cursor = {0};
+        struct text cursor = {};
         enum exit_code code;
         bool is_done;
 
@@ -510,8 +508,8 @@ static void take_block(struct watch *watch, const char *block, size_t size)
 static void refuse(struct watch *watch, const struct http_head *head)
 {
     bool from_file = watch->file && head->status == 400 && watch->cursor.size > 0;
-    struct text body = {0};
-    struct text message = {0};
+    struct text body = {};
+    struct text message = {};
     char block[4096];
     int count;
 
@@ -542,7 +540,7 @@ static enum exit_code follow(struct watch *watch)
     bool is_owed = !watch->accepts_loss && (watch->file || watch->after || watch->program.words);
     bool is_strict = watch->is_strict || (is_owed && watch->has_place);
     char number[24];
-    struct text target = {0};
+    struct text target = {};
     struct http_head head;
     char *block = malloc(BLOCK_SIZE);
     enum exit_code code = EXIT_OK;
@@ -569,7 +567,7 @@ static enum exit_code follow(struct watch *watch)
     if (!block || target.failed) {
         end_without_memory(watch);
     } else {
-        client_send(&watch->client, "GET", target.data, !watch->json, is_long ? after : NULL,
+        client_send(&watch->client, "GET", target.data, !watch->json, is_long ? after : nullptr,
                     is_long ? strlen(after) : 0);
         http_reader_start(&watch->client.reader, read_node, watch);
         watch->line.size = 0;
@@ -607,7 +605,7 @@ static enum exit_code follow(struct watch *watch)
 /* For `--after now`: takes the node's present clock as the cursor. */
 static enum exit_code find_now(struct watch *watch)
 {
-    struct text token = {0};
+    struct text token = {};
     enum exit_code code;
 
     if (watch->cursor.size > 0 || !watch->after || strcmp(watch->after, NOW) != 0)
@@ -619,7 +617,7 @@ static enum exit_code find_now(struct watch *watch)
                              .plain = true,
                              .quiet = true,
                              .outlasts = watch->reconnects,
-                             .reconnect = watch->reconnects ? &watch->reconnect : NULL,
+                             .reconnect = watch->reconnects ? &watch->reconnect : nullptr,
                              .answer = &token},
                watch->directory.path);
     if (code == EXIT_OK && token.size > 1) {

@@ -81,5 +81,5 @@ bool load_blanks_trim(struct load_blanks *blanks, struct load_input *input, char
 void load_blanks_clear(struct load_blanks *blanks)
 {
     free(blanks->slots);
-    *blanks = (struct load_blanks){0};
+    *blanks = (struct load_blanks){};
 }

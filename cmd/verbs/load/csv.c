@@ -10,13 +10,15 @@
 #include "cmd/verbs/load/env.h"
 #include "gossip/base/typed.h"
 
-enum { TITLES_MAX = 20, HEADER_LINES_MAX = 100 };
+constexpr int TITLES_MAX = 20;
+constexpr int HEADER_LINES_MAX = 100;
 
 #define QUOTE_IT   "put quotes around a value with separators"
 #define ADD_HEADER "add a first line that names all columns, two of them key and value"
 
 static const char separators[] = ",;\t|";
-enum { SEPARATORS = sizeof(separators) - 1, ALL_SEPARATORS = (1 << SEPARATORS) - 1 };
+constexpr int SEPARATORS = sizeof(separators) - 1;
+constexpr int ALL_SEPARATORS = (1 << SEPARATORS) - 1;
 
 /* Where the reader is in a cell. */
 enum cell { CELL_START, CELL_BARE, CELL_QUOTED, CELL_CLOSED, CELL_BROKEN };
@@ -130,7 +132,7 @@ static void note_guess(struct load_csv *csv, const size_t found[LOAD_COLUMNS])
 /* Whether the cells name both columns. Notes their places. */
 static bool is_header(struct load_csv *csv)
 {
-    size_t found[LOAD_COLUMNS] = {0};
+    size_t found[LOAD_COLUMNS] = {};
 
     csv->width = 0;
     for (size_t at = 0, i = 0; at < csv->cells.size; at += strlen(csv->cells.data + at) + 1, i++) {

@@ -18,7 +18,7 @@ static const char *pass_blanks(const char *at)
 /* Whether the line has at most a comment left. */
 static bool is_at_end(const char *at)
 {
-    return strchr("#\r\n", *pass_blanks(at)) != NULL;
+    return strchr("#\r\n", *pass_blanks(at)) != nullptr;
 }
 
 /* Returns what follows the =, or NULL if the line is no setting. */
@@ -35,7 +35,7 @@ static const char *find_name(const char *line, const char **ret_name, size_t *re
     sign = pass_blanks(name + size);
     /* Other languages have // for comments, and := for settings. */
     if (size == 0 || *sign != '=' || strncmp(name, "//", 2) == 0 || name[size - 1] == ':')
-        return NULL;
+        return nullptr;
     *ret_name = name;
     *ret_size = size;
     return sign + 1;
@@ -46,7 +46,7 @@ bool load_env_is_setting(const char *line)
     const char *name;
     size_t size;
 
-    return find_name(line, &name, &size) != NULL;
+    return find_name(line, &name, &size) != nullptr;
 }
 
 static bool read_line(struct load_env *env)

@@ -10,7 +10,7 @@
 #include "gossip/format/frame.h"
 
 /* The last put of a conflict must name all others. */
-enum { VALUES_MAX = GOSSIP_BESIDE_MAX + 1 };
+constexpr int VALUES_MAX = GOSSIP_BESIDE_MAX + 1;
 
 void load_file_open(const struct load_source *source, struct load_file *ret_file)
 {
@@ -88,7 +88,7 @@ bool load_file_next(struct load_file *file, struct json_values *ret_row)
     struct load_input *input = &file->input;
     bool has_row;
 
-    *ret_row = (struct json_values){0};
+    *ret_row = (struct json_values){};
     if (file->format == FORMAT_UNKNOWN)
         choose_format(file);
     if (input->fault[0])

@@ -10,7 +10,8 @@
 #include "gossip/base/typed.h"
 #include "gossip/base/utf8.h"
 
-enum { PAUSE_MS = 100, NAME_SHOWN = 56 };
+constexpr int PAUSE_MS = 100;
+constexpr int NAME_SHOWN = 56;
 
 bool load_input_refuse(struct load_input *input, const char *format, ...)
 {
@@ -89,7 +90,7 @@ void load_input_put_back(struct load_input *input, struct text *taken)
     input->again = *taken;
     input->again_at = 0;
     input->lines = input->number - 1;
-    *taken = (struct text){0};
+    *taken = (struct text){};
 }
 
 bool load_input_add_line(struct load_input *input, struct text *line)
@@ -169,7 +170,7 @@ void load_list_name(char list[LOAD_LIST_SIZE], const char *name)
 {
     size_t used = strlen(list);
     size_t room = LOAD_LIST_SIZE - used;
-    struct text quoted = {0};
+    struct text quoted = {};
 
     if (used > 0 && list[used - 1] == '.')
         return;

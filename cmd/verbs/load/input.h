@@ -8,12 +8,10 @@
 
 #include "cmd/base/text.h"
 
-enum {
-    LOAD_ROW_MAX = 16 << 20,
-    LOAD_AHEAD_MAX = 65536,
-    LOAD_LIST_SIZE = 256,
-    LOAD_FAULT_SIZE = 768
-};
+constexpr int LOAD_ROW_MAX = 16 << 20;
+constexpr int LOAD_AHEAD_MAX = 65536;
+constexpr int LOAD_LIST_SIZE = 256;
+constexpr int LOAD_FAULT_SIZE = 768;
 enum { LOAD_KEY, LOAD_VALUE, LOAD_COLUMNS };
 
 #define LOAD_TOO_LONG "the line is longer than 16 MiB; write one key a line"
@@ -67,7 +65,7 @@ void load_input_put_back(struct load_input *input, struct text *taken);
 bool load_input_add_line(struct load_input *input, struct text *line);
 
 /* Whether a byte order mark comes next. */
-enum { LOAD_MARK_SIZE = 3 };
+constexpr int LOAD_MARK_SIZE = 3;
 bool load_input_has_mark(struct load_input *input);
 
 /* Sets key, for the message of a fault. */

@@ -34,7 +34,7 @@ static bool read_of_view(struct load_json *json, struct json_values *row)
     else if (!row->key && json->objects == 1)
         json->lacks_current = true;
     json->has_keys = json->has_keys || row->key;
-    return row->key != NULL;
+    return row->key != nullptr;
 }
 
 /* The same for a sound line with a key, which then is parsed only once. Leaves no fault. */
@@ -105,7 +105,7 @@ static bool read_object(struct load_json *json, bool is_rest, struct json_values
     enum load_stop stop =
         load_object_gather(object, is_rest ? "{\"kvs\":[]" : "{",
                            json->place == IN_NOTHING && !is_rest ? UNTIL_END : UNTIL_BRACE);
-    struct json_members members = {0};
+    struct json_members members = {};
     bool has_row = false;
 
     json->objects++;
@@ -222,19 +222,19 @@ const char *load_json_doubt(const struct load_json *json)
     bool has_odd_keys = load_likeness_is_base64(&json->likeness[LOAD_KEY]);
 
     if (json->input->source->encoding != ENCODING_UNSAID)
-        return NULL;
+        return nullptr;
     if (json->wrapped > 0 && !json->has_unwrapped)
         return "all values are objects with a type and a value, as in a dump of Redis; unwrap them "
                "with jq 'map_values(.value)', or give --encoding text to load them as they stand";
     if (json->has_etcd_key && !json->has_etcd_value)
         return "no key has a value, " LOAD_KEYS_ONLY;
     if (!load_likeness_is_base64(&json->likeness[LOAD_VALUE]) || load_json_has_checksums(json))
-        return NULL;
+        return nullptr;
     if (has_odd_keys && (likeness[LOAD_KEY].has_padding || likeness[LOAD_VALUE].has_padding))
         return "all keys and values look like base64; give --encoding base64-all to decode both, "
                "as for etcd, or --encoding text";
     return likeness[LOAD_VALUE].has_padding ? "all values look like base64; " LOAD_SAY_ENCODING
-                                            : NULL;
+                                            : nullptr;
 }
 
 bool load_json_left_base64(const struct load_json *json)

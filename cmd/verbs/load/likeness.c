@@ -7,7 +7,7 @@
 #include "gossip/base/base64.h"
 #include "gossip/base/utf8.h"
 
-enum { WORD_MAX = 24 };
+constexpr int WORD_MAX = 24;
 
 bool load_decode(struct json_value *value, bool only_text)
 {

@@ -123,7 +123,7 @@ enum load_stop load_object_gather(struct load_object *object, const char *start,
     struct scan scan = {.until = until, .depth = 1};
     struct text *text = &object->text;
 
-    object->seen = (struct load_seen){0};
+    object->seen = (struct load_seen){};
     object->name.size = text->size = 0;
     text_add(&object->name, "");
     text_add(text, start);
@@ -157,7 +157,7 @@ bool load_object_parse(struct load_object *object, struct json_members *ret_memb
 {
     struct load_input *input = object->input;
 
-    *ret_members = (struct json_members){0};
+    *ret_members = (struct json_members){};
     if (object->seen.parts > LOAD_PARTS_MAX)
         return load_input_refuse(input,
                                  "the row has more than %d parts (strings, commas and brackets); "

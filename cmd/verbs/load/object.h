@@ -11,7 +11,7 @@ struct json_member;
 struct json_members;
 
 /* Jansson takes up to 200 bytes for each part of an object. */
-enum { LOAD_PARTS_MAX = 100000 };
+constexpr int LOAD_PARTS_MAX = 100000;
 
 enum load_until {
     UNTIL_END,   /* Of the object; or until its member kvs begins, if header came before that. */

@@ -9,7 +9,7 @@
 #include "cmd/verbs/common/preview.h"
 #include "cmd/verbs/common/undo_hint.h"
 
-enum { PRINTED_AT_ONCE = 4096 };
+constexpr int PRINTED_AT_ONCE = 4096;
 
 struct deleting {
     bool json;
@@ -92,26 +92,26 @@ static enum exit_code delete_listed(struct deleting *deleting, const char *direc
 
 static bool take_previewed(void *preview, const char *line, size_t size)
 {
-    struct json_values held = {0};
+    struct json_values held = {};
     bool is_open;
     bool is_read = size > 0 && !json_read_loaded(line, &is_open, &held);
 
     if (is_read && held.key)
-        preview_note(preview, held.key, &held, &(struct json_values){0});
+        preview_note(preview, held.key, &held, &(struct json_values){});
     json_values_clear(&held);
     return is_read;
 }
 
 static enum exit_code check(const struct command_line *line, const struct ask *listing)
 {
-    struct preview preview = {0};
-    struct text json = {0};
+    struct preview preview = {};
+    struct text json = {};
     enum exit_code code = keyed_ask_lines(*listing, line->directory, take_previewed, &preview);
 
     if (code == EXIT_OK)
         preview_tell(&preview, "delete");
     if (code == EXIT_OK && line->json) {
-        json_open(&json, NULL);
+        json_open(&json, nullptr);
         preview_put_counts(&preview, &json);
         json_close_line(&json);
         code = output_print(&json);

@@ -10,7 +10,7 @@
 #include "gossip/format/identity.h"
 #include "gossip/library/host.h"
 
-static constexpr size_t AUTHORS_MOST = 1 << 20; /* A higher number is damage. */
+constexpr size_t AUTHORS_MOST = 1 << 20; /* A higher number is damage. */
 
 struct kept_author {
     uint8_t key[GOSSIP_KEY_SIZE];

@@ -11,7 +11,7 @@
 
 static enum exit_code announce(const struct run_wish *wish, const char *path, const char *advice)
 {
-    struct text text = {0};
+    struct text text = {};
 
     if (wish->is_json) {
         json_word("file", path, &text);
@@ -25,7 +25,7 @@ static enum exit_code announce(const struct run_wish *wish, const char *path, co
 
 static enum exit_code write_page(const struct folder *folder, struct output *output)
 {
-    struct text page = {0};
+    struct text page = {};
     enum exit_code code = EXIT_MEMORY;
 
     page_write(folder, &page);
@@ -45,7 +45,7 @@ enum exit_code lab_report(const struct run_wish *wish, enum export_format format
     char *usual = folder_path(folder.directory, "report.html");
     bool is_page = format == EXPORT_NONE;
     const char *path = file ? file : is_page ? usual : "-";
-    struct output output = {0};
+    struct output output = {};
 
     if (code == EXIT_OK && path == usual && unlink(usual) < 0 && errno != ENOENT)
         code = complain_of_system("cannot replace", usual, "name another file after the directory");

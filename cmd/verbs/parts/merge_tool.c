@@ -13,11 +13,9 @@
 #include "cmd/base/output.h"
 #include "cmd/base/signals.h"
 
-enum {
-    FIRST_FILE = 4, /* Among the arguments: sh -c SCRIPT sh FILE... */
-    /* The first file gets this time, in the year 2000. Another time shows that it was saved. */
-    UNSAVED_SECONDS = 946684800,
-};
+constexpr int FIRST_FILE = 4; /* Among the arguments: sh -c SCRIPT sh FILE... */
+/* The first file gets this time, in the year 2000. Another time shows that it was saved. */
+constexpr int UNSAVED_SECONDS = 946684800;
 
 struct merge {
     struct merge_tool *tool;
@@ -45,7 +43,7 @@ static enum exit_code write_file(const char *path, const void *data, size_t size
 
 static enum exit_code add_file(struct merge *merge, size_t index, const struct json_value *value)
 {
-    struct text path = {0};
+    struct text path = {};
 
     text_print(&path, "%s/%zu-", merge->place, index + 1);
     for (const char *letter = value->dot; *letter; letter++)
@@ -111,7 +109,7 @@ static enum exit_code prepare(struct merge *merge, const struct json_value *valu
     merge->arguments[1] = option;
     merge->arguments[2] = merge->script.data;
     merge->arguments[3] = shell;
-    code = write_file(merge->printed.data, NULL, 0);
+    code = write_file(merge->printed.data, nullptr, 0);
     for (size_t i = 0; i < count && code == EXIT_OK; i++)
         code = add_file(merge, i, &values[i]);
     if (code == EXIT_OK && utimensat(AT_FDCWD, merge->arguments[FIRST_FILE], unsaved, 0) < 0)
@@ -130,7 +128,7 @@ static bool redirect(int descriptor, const char *path, int mode)
 static void be_tool(const struct merge *merge)
 {
     signals_restore_for_command();
-    sigprocmask(SIG_SETMASK, &merge->before, NULL);
+    sigprocmask(SIG_SETMASK, &merge->before, nullptr);
     if (setenv("GOSSIP_KEY", merge->tool->key, 1) == 0 &&
         (merge->tool->is_editor || (redirect(STDIN_FILENO, "/dev/null", O_RDONLY) &&
                                     redirect(STDOUT_FILENO, merge->printed.data, O_WRONLY))))
@@ -153,7 +151,7 @@ static enum exit_code run_tool(const struct merge *merge)
     if (pid == 0)
         be_tool(merge);
     while ((ended = waitpid(pid, &status, WNOHANG)) == 0) {
-        int number = sigwaitinfo(&merge->signals, NULL);
+        int number = sigwaitinfo(&merge->signals, nullptr);
 
         /* An editor has its own use for Ctrl-C. */
         if (number < 0 || number == SIGCHLD || (number == SIGINT && merge->tool->is_editor))
@@ -242,7 +240,7 @@ enum exit_code merge_tool_run(struct merge_tool *tool, const struct json_value *
     } else {
         child_remove_place(merge.place); /* It tells of a failure. The merge is still good. */
     }
-    sigprocmask(SIG_SETMASK, &merge.before, NULL);
+    sigprocmask(SIG_SETMASK, &merge.before, nullptr);
     for (size_t i = 0; i < count; i++)
         free(arguments[FIRST_FILE + i]);
     free(arguments);

@@ -64,7 +64,7 @@ static enum exit_code merge_three_way(struct merge_tool *tool, const struct json
 
     three[1].dot = base_name;
     for (size_t i = 1; i < values->count && code == EXIT_OK; i++) {
-        struct text next = {0};
+        struct text next = {};
 
         three[2] = values->items[i];
         code = merge_tool_run(tool, three, 3, &next);
@@ -141,7 +141,7 @@ enum exit_code merging_write(const struct merging *merging, const struct json_va
 
 enum exit_code merging_read(const struct merging *merging, struct json_values *ret_values)
 {
-    struct text answer = {0};
+    struct text answer = {};
     enum exit_code code = keyed_get(merging->question, merging->line->directory, merging->tool.key,
                                     &answer, ret_values);
 

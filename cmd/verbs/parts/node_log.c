@@ -11,7 +11,8 @@
 #include "gossip/base/hex.h"
 
 /* A picture is in memory, with a counter for each event and author. */
-enum { EVENTS_MAX = 250000, COUNTERS_MAX = 12500000 };
+constexpr int EVENTS_MAX = 250000;
+constexpr int COUNTERS_MAX = 12500000;
 
 struct log {
     struct writer writer;
@@ -73,7 +74,7 @@ static void add_row(struct log *log, const struct json_logged *logged)
 {
     const struct json_event *event = &logged->event;
     struct csv csv = {.text = &log->writer.text};
-    struct text part = {0};
+    struct text part = {};
 
     text_add_time(&part, logged->time_ms);
     move_cell(log, &csv, &part);
@@ -87,7 +88,7 @@ static void add_row(struct log *log, const struct json_logged *logged)
     writer_add_clock(&log->writer, &log->clock, &part);
     move_cell(log, &csv, &part);
     add_hash(&csv, event->hash);
-    add_hash(&csv, event->has_supersedes ? event->supersedes : NULL);
+    add_hash(&csv, event->has_supersedes ? event->supersedes : nullptr);
     csv_end_row(&csv);
 }
 
@@ -100,7 +101,7 @@ static void add_event(struct log *log, const struct json_logged *logged)
                                   .time_ms = logged->time_ms,
                                   .clock = log->clock,
                                   .is_internal = !read->is_payload};
-    struct text caption = {0};
+    struct text caption = {};
 
     if (event.is_internal || *logged->key)
         text_print(&caption, "(%s%s%s)%s", logged->kind, *logged->key ? " " : "", logged->key,

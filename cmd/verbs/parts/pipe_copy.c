@@ -16,7 +16,8 @@
 #define PREFIX "printing-"
 #define NAME   PREFIX "%015" PRIx64 ".db.for-a-pipe"
 
-enum { NUMBER_BITS = 60, NAME_SIZE = 64 };
+constexpr int NUMBER_BITS = 60;
+constexpr int NAME_SIZE = 64;
 
 static struct flock byte_of(uint64_t number, short type)
 {
@@ -56,7 +57,7 @@ static void remove_if_abandoned(int place, const char *directory, const char *fi
 
     if (strncmp(file, PREFIX, strlen(PREFIX)) != 0)
         return;
-    number = strtoull(file + strlen(PREFIX), NULL, 16);
+    number = strtoull(file + strlen(PREFIX), nullptr, 16);
     snprintf(name, sizeof(name), NAME, number);
     if (strncmp(file, name, strlen(name)) != 0 || !is_ending_of_copy(file + strlen(name)) ||
         is_in_use(place, number))
@@ -72,7 +73,7 @@ enum exit_code pipe_copy_begin(const char *directory, struct pipe_copy *ret_copy
     const struct dirent *entry;
     uint64_t number;
 
-    ret_copy->place = NULL;
+    ret_copy->place = nullptr;
     if (time->ops->random(time, (uint8_t *)&number, sizeof(number)) < 0)
         return complain_of_system("cannot draw a name for a copy in", directory, "name a file");
     number >>= 64 - NUMBER_BITS;
@@ -84,7 +85,7 @@ enum exit_code pipe_copy_begin(const char *directory, struct pipe_copy *ret_copy
     /* Without such locks, no command can tell that a copy is abandoned, so ours is safe too. */
     if (fcntl(dirfd(ret_copy->place), F_OFD_SETLK, (struct flock[]){byte_of(number, F_RDLCK)}) < 0)
         return EXIT_OK;
-    while ((entry = readdir(ret_copy->place)) != NULL)
+    while ((entry = readdir(ret_copy->place)) != nullptr)
         remove_if_abandoned(dirfd(ret_copy->place), directory, entry->d_name);
     return EXIT_OK;
 }

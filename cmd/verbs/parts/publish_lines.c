@@ -14,7 +14,7 @@
 #include "gossip/base/typed.h"
 
 /* The node keeps a copy of the cursor for each line that waits: so many bytes in one request. */
-enum { CURSORS_MAX = 4 << 20 };
+constexpr int CURSORS_MAX = 4 << 20;
 
 struct lines {
     const char *directory;
@@ -115,14 +115,14 @@ static bool is_error(const char *line)
 /* Such an error names the event. In a string the quotes would be escaped. */
 static bool is_unconfirmed(const char *line, size_t size)
 {
-    return memmem(line, size - 1, ",\"dot\":\"", 8) != NULL;
+    return memmem(line, size - 1, ",\"dot\":\"", 8) != nullptr;
 }
 
 /* Prints why a line was not written, and whether the lines before and after it were. */
 static void complain_of_line(uint64_t number, const struct text *message, uint64_t after,
                              bool is_known)
 {
-    struct text others = {0};
+    struct text others = {};
 
     if (number == 1)
         text_add(&others, "no line before it");
@@ -143,7 +143,7 @@ static void complain_of_line(uint64_t number, const struct text *message, uint64
 static enum exit_code take_answer(struct lines *lines, const struct text *answer,
                                   enum exit_code code)
 {
-    struct text message = {0};
+    struct text message = {};
     uint64_t number = lines->written;
     uint64_t failed = 0;
     uint64_t after = 0; /* Lines written after the first failed one. */
@@ -174,8 +174,8 @@ static enum exit_code take_answer(struct lines *lines, const struct text *answer
 /* Publishes the first count lines, which have size bytes. */
 static enum exit_code publish_some(struct lines *lines, size_t count, size_t size)
 {
-    struct text unsure = {0};
-    struct text answer = {0};
+    struct text unsure = {};
+    struct text answer = {};
     enum exit_code code;
 
     text_print(&unsure,
@@ -195,7 +195,7 @@ static enum exit_code publish_some(struct lines *lines, size_t count, size_t siz
                              .whole = true,
                              .quiet = lines->written > 0,
                              .writes = true,
-                             .unsure = unsure.failed ? NULL : unsure.data},
+                             .unsure = unsure.failed ? nullptr : unsure.data},
                lines->directory);
     if (code == EXIT_NO_NODE && answer.size == 0 && lines->written > 0)
         complain("publish: no node is running on %s any more; the first %" PRIu64
@@ -215,7 +215,7 @@ static enum exit_code publish_some(struct lines *lines, size_t count, size_t siz
 /* A request with many lines cannot be repeated, since some may be written. So wait beforehand. */
 static enum exit_code wait_for_seen(const struct lines *lines)
 {
-    struct text answer = {0};
+    struct text answer = {};
     enum exit_code code;
     char timeout[16];
 

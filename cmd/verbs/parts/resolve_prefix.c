@@ -14,10 +14,10 @@
 #include "gossip/base/least.h"
 
 /* A page ends early if its values take more. */
-static constexpr size_t PAGE_BYTES = 16 << 20;
-static constexpr size_t FIRST_PAGE_KEYS = 64;
+constexpr size_t PAGE_BYTES = 16 << 20;
+constexpr size_t FIRST_PAGE_KEYS = 64;
 /* If a command fails for so many keys before its first success, the fault is its own. */
-static constexpr uint64_t FIRST_FAILURES_MAX = 10;
+constexpr uint64_t FIRST_FAILURES_MAX = 10;
 
 struct conflict {
     struct json_values values;

@@ -13,16 +13,16 @@
 #include "gossip/sync/contact/authentication.h"
 
 /* The size of the struct in its first release, which is the least that a caller may pass. */
-enum { STRANGER_LEAST = offsetof(struct gossip_stranger, heard_ms) + sizeof(uint64_t) };
+constexpr int STRANGER_LEAST = offsetof(struct gossip_stranger, heard_ms) + sizeof(uint64_t);
 
 static int check_right(const struct gossip_node *node, const struct gossip_cluster *cluster,
                        unsigned rights)
 {
     const struct certificate *own = &node->identity->certificate;
 
-    if (node->standing.end != NULL || node->has_left)
+    if (node->standing.end != nullptr || node->has_left)
         return node->has_left ? GOSSIP_ERR_LEFT : GOSSIP_ERR_EVICTED;
-    if (cluster != NULL)
+    if (cluster != nullptr)
         return renewals_check(node, cluster);
     /* Only the cluster's key can give rights. So our right to admit must come from it, and we
      * cannot pass rights on. */
@@ -43,7 +43,7 @@ int admit_check(const struct gossip *gossip, const struct gossip_cluster *cluste
  * that it can verify us as its issuer. */
 static void grant_as_issuer(const struct gossip_node *node, struct grant *grant)
 {
-    struct wire_hello own = {0};
+    struct wire_hello own = {};
     const struct keyring_entry *entry =
         authentication_show(node, authentication_newest(node), &own);
     bool is_read =
@@ -76,15 +76,15 @@ void admit_grant(const struct gossip *gossip, const struct gossip_cluster *clust
 {
     const struct gossip_node *node = gossip->node;
     struct signer signer =
-        cluster != NULL ? cluster_signer(cluster) : identity_signer(node->identity);
+        cluster != nullptr ? cluster_signer(cluster) : identity_signer(node->identity);
 
-    if (cluster == NULL)
+    if (cluster == nullptr)
         rights = inherit_expiry(rights, node->identity->certificate.rights);
-    *ret_grant = (struct grant){0};
+    *ret_grant = (struct grant){};
     memcpy(ret_grant->cluster, node->identity->cluster, GOSSIP_KEY_SIZE);
     certificate_make_limited(node->crypto, &signer, key, name, rights, limit,
                              &ret_grant->certificate);
-    if (cluster == NULL) {
+    if (cluster == nullptr) {
         grant_as_issuer(node, ret_grant);
         return;
     }
@@ -94,16 +94,16 @@ void admit_grant(const struct gossip *gossip, const struct gossip_cluster *clust
 
 bool admit_has(const struct gossip *gossip, const struct grant *grant)
 {
-    return records_find(&gossip->node->records, grant->certificate.id) != NULL &&
+    return records_find(&gossip->node->records, grant->certificate.id) != nullptr &&
            gossip_standing(gossip, grant->certificate.key) == GOSSIP_STANDING_MEMBER;
 }
 
 int admit_take(struct gossip *gossip, const struct gossip_cluster *cluster,
                const struct grant *grant)
 {
-    int error = cluster != NULL ? own_records_take_cluster(gossip, cluster) : GOSSIP_OK;
+    int error = cluster != nullptr ? own_records_take_cluster(gossip, cluster) : GOSSIP_OK;
 
-    if (error >= 0 && cluster != NULL)
+    if (error >= 0 && cluster != nullptr)
         error = admit_certify_self(gossip, cluster);
     if (error >= 0)
         error = own_records_take(gossip, grant->certificate.bytes, grant->certificate.size);
@@ -131,25 +131,25 @@ static const struct stranger *find_stranger(const struct gossip_node *node, size
         if (peers_find_key(&node->peers, stranger->key) == NO_PEER && index-- == 0)
             return stranger;
     }
-    return NULL;
+    return nullptr;
 }
 
 int gossip_stranger_get(const struct gossip *gossip, size_t index,
                         struct gossip_stranger *ret_stranger)
 {
     const struct stranger *stranger = find_stranger(gossip->node, index);
-    struct gossip_stranger shown = {.size =
-                                        ret_stranger != NULL ? ret_stranger->size : sizeof(shown)};
+    struct gossip_stranger shown = {.size = ret_stranger != nullptr ? ret_stranger->size
+                                                                    : sizeof(shown)};
 
     if (shown.size < STRANGER_LEAST)
         return GOSSIP_ERR_INVALID;
-    if (stranger == NULL)
+    if (stranger == nullptr)
         return GOSSIP_ERR_NOT_FOUND;
     memcpy(shown.key, stranger->key, GOSSIP_KEY_SIZE);
     shown.name = stranger->name;
     shown.address = stranger->address;
     shown.heard_ms = gossip->node->now_ms - stranger->heard_ms;
-    if (ret_stranger != NULL)
+    if (ret_stranger != nullptr)
         options_write(ret_stranger, &shown, sizeof(shown));
     return GOSSIP_OK;
 }
@@ -167,7 +167,7 @@ int gossip_admit(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
         error = check_right(gossip->node, cluster, 0);
     if (error < 0)
         return error;
-    for (size_t i = 0; (stranger = find_stranger(gossip->node, i)) != NULL; i++) {
+    for (size_t i = 0; (stranger = find_stranger(gossip->node, i)) != nullptr; i++) {
         if (memcmp(stranger->key, key, GOSSIP_KEY_SIZE) != 0)
             continue;
         admit_grant(gossip, cluster, key, stranger->name, stranger->expiry, &stranger->limit,
@@ -203,7 +203,7 @@ int admit_certify(struct gossip *gossip, const struct gossip_cluster *cluster,
 
     certificate_make_limited(gossip->node->crypto, &signer, known->key, known->name,
                              admit_renewed_rights(gossip->node, known),
-                             is_free ? &(struct write_limit){0} : &known->limit, &certificate);
+                             is_free ? &(struct write_limit){} : &known->limit, &certificate);
     error = own_records_take(gossip, certificate.bytes, certificate.size);
     return error == GOSSIP_ERR_EXISTS ? GOSSIP_OK : error;
 }
@@ -213,7 +213,7 @@ int admit_certify_self(struct gossip *gossip, const struct gossip_cluster *clust
     const struct gossip_node *node = gossip->node;
     const struct keyring_entry *entry = keyring_find(&node->keyring, &cluster->renewal);
 
-    return entry == NULL || entry->has_certificate ||
+    return entry == nullptr || entry->has_certificate ||
                    node->identity->renewal.generation >= cluster->renewal.generation
                ? GOSSIP_OK
                : admit_certify(gossip, cluster, &node->identity->certificate);

@@ -42,7 +42,7 @@ static int note_sealed(void *context, const struct gossip_record *record)
 {
     struct sealed *sealed = context;
 
-    if (record->as.event.seal == NULL)
+    if (record->as.event.seal == nullptr)
         return 0;
     sealed->last.seq = record->as.event.seq;
     memcpy(sealed->last.hash, record->as.event.hash, GOSSIP_HASH_SIZE);
@@ -61,7 +61,7 @@ static int add_author(struct gossip_node *node, const struct author *author,
 
     if (have == 0)
         return GOSSIP_OK;
-    if (author->base != NULL) {
+    if (author->base != nullptr) {
         sealed.last.seq = author->stored.floor;
         memcpy(sealed.last.hash, author->base->chain.hash, GOSSIP_HASH_SIZE);
     }
@@ -129,10 +129,10 @@ static int find_remains(struct gossip_node *node, const uint8_t *key,
                         const struct gossip_vclock *kept, struct remains *ret_remains,
                         bool *ret_is_news)
 {
-    *ret_is_news = kept != NULL || !cuts_key_is_evicted(node, key);
+    *ret_is_news = kept != nullptr || !cuts_key_is_evicted(node, key);
     ret_remains->last =
         calloc(node->authors.count + node->records.count + 1, sizeof(*ret_remains->last));
-    if (ret_remains->last == NULL)
+    if (ret_remains->last == nullptr)
         return GOSSIP_ERR_NOMEM;
     for (size_t i = 0; i < node->authors.count; i++) {
         const struct author *author = node->authors.items[i];
@@ -141,7 +141,7 @@ static int find_remains(struct gossip_node *node, const uint8_t *key,
         if (memcmp(author->stored.key, key, GOSSIP_KEY_SIZE) != 0)
             continue;
         *ret_is_news |= author_have(author) + 1 < author->stored.cut;
-        error = kept == NULL
+        error = kept == nullptr
                     ? add_author(node, author, ret_remains)
                     : add_event(node, author, gossip_vclock_get(kept, (uint32_t)i), ret_remains);
         if (error < 0)
@@ -160,13 +160,13 @@ static int check_right(const struct gossip_node *node, const struct gossip_clust
 
     if (node->has_left)
         return GOSSIP_ERR_LEFT;
-    if (cluster != NULL)
+    if (cluster != nullptr)
         return renewals_check(node, cluster);
-    if (node->standing.end != NULL)
+    if (node->standing.end != nullptr)
         return GOSSIP_ERR_EVICTED;
     return certificate_may_evict(own) ||
                    (!own->has_issuer && (own->rights & GOSSIP_RIGHT_EVICT) != 0 && is_removal &&
-                    (victim == NULL || rights_expiry_ms(victim->rights) != 0))
+                    (victim == nullptr || rights_expiry_ms(victim->rights) != 0))
                ? GOSSIP_OK
                : GOSSIP_ERR_PERMISSION;
 }
@@ -174,14 +174,14 @@ static int check_right(const struct gossip_node *node, const struct gossip_clust
 static int check(const struct gossip *gossip, const uint8_t *key,
                  const struct gossip_cluster *cluster, bool is_removal)
 {
-    const struct certificate *victim = NULL;
+    const struct certificate *victim = nullptr;
     int error = check_reserve(gossip);
 
-    if (error >= 0 && key != NULL)
+    if (error >= 0 && key != nullptr)
         victim = members_certificate(gossip->node, key);
     if (error >= 0)
         error = check_right(gossip->node, cluster, is_removal, victim);
-    return error >= 0 && key != NULL && victim == NULL ? GOSSIP_ERR_NOT_FOUND : error;
+    return error >= 0 && key != nullptr && victim == nullptr ? GOSSIP_ERR_NOT_FOUND : error;
 }
 
 int remove_check(const struct gossip *gossip, const uint8_t *key,
@@ -207,14 +207,14 @@ static int take_own(struct gossip *gossip, const struct eviction *eviction)
 
 static struct signer signer_of(const struct gossip *gossip, const struct gossip_cluster *cluster)
 {
-    return cluster != NULL ? cluster_signer(cluster) : identity_signer(gossip->node->identity);
+    return cluster != nullptr ? cluster_signer(cluster) : identity_signer(gossip->node->identity);
 }
 
 static int take_parts(struct gossip *gossip, const uint8_t *key, const struct remains *remains,
                       const struct gossip_cluster *cluster)
 {
     struct signer signer = signer_of(gossip, cluster);
-    int result = cluster != NULL ? own_records_take_cluster(gossip, cluster) : GOSSIP_OK;
+    int result = cluster != nullptr ? own_records_take_cluster(gossip, cluster) : GOSSIP_OK;
     bool is_new = false;
     size_t next = 0;
 
@@ -234,7 +234,7 @@ static int take_parts(struct gossip *gossip, const uint8_t *key, const struct re
 static int evict(struct gossip *gossip, const uint8_t *key, const struct gossip_vclock *kept,
                  const struct gossip_cluster *cluster)
 {
-    struct remains remains = {0};
+    struct remains remains = {};
     bool is_news = false;
     /* A cut may release held events, and their stamps are held against the wall clock. */
     int error = handle_step_time(gossip);
@@ -252,14 +252,14 @@ int gossip_evict(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
 {
     int error = evict_check(gossip, key, cluster);
 
-    return error < 0 ? error : evict(gossip, key, NULL, cluster);
+    return error < 0 ? error : evict(gossip, key, nullptr, cluster);
 }
 
 int evict_foresee(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE], struct gossip_dot last,
                   struct gossip_vclock *clock)
 {
     struct gossip_node *node = gossip->node;
-    const struct gossip_vclock *seen = &(struct gossip_vclock){0};
+    const struct gossip_vclock *seen = &(struct gossip_vclock){};
     int error = gossip_vclock_copy(clock, &node->have);
 
     if (error >= 0 && last.seq > 0) {
@@ -283,7 +283,7 @@ int evict_foresee(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE], str
 int gossip_evict_after(struct gossip *gossip, const uint8_t key[GOSSIP_KEY_SIZE],
                        struct gossip_dot last, const struct gossip_cluster *cluster)
 {
-    struct gossip_vclock kept = {0};
+    struct gossip_vclock kept = {};
     int error = evict_check(gossip, key, cluster);
 
     if (error >= 0)
@@ -303,7 +303,7 @@ static int take_removal(struct gossip *gossip, const uint8_t *keys, size_t count
                         const struct gossip_cluster *cluster)
 {
     struct signer signer = signer_of(gossip, cluster);
-    int error = cluster != NULL ? own_records_take_cluster(gossip, cluster) : GOSSIP_OK;
+    int error = cluster != nullptr ? own_records_take_cluster(gossip, cluster) : GOSSIP_OK;
     struct eviction removal;
 
     eviction_make_removal(gossip->node->crypto, &signer, keys, count, &removal);
@@ -340,9 +340,9 @@ int gossip_alarm_get(const struct gossip *gossip, size_t index, struct gossip_si
 {
     const struct signed_record *record = revocations_alarm(gossip->node, index);
 
-    if (record == NULL)
+    if (record == nullptr)
         return GOSSIP_ERR_NOT_FOUND;
-    if (ret_record != NULL)
+    if (ret_record != nullptr)
         *ret_record = (struct gossip_signed){record->type, record->id, record->bytes, record->size};
     return GOSSIP_OK;
 }
@@ -351,9 +351,9 @@ int gossip_alarms_dismiss(struct gossip *gossip, const struct gossip_cluster *cl
 {
     uint8_t ids[GOSSIP_EVICTION_EPOCHS_MAX * GOSSIP_HASH_SIZE];
     int error = check_writable(gossip);
-    int right = error < 0 ? error : check_right(gossip->node, cluster, false, NULL);
+    int right = error < 0 ? error : check_right(gossip->node, cluster, false, nullptr);
 
-    if (error < 0 || (right < 0 && cluster != NULL))
+    if (error < 0 || (right < 0 && cluster != nullptr))
         return right;
     for (size_t left = gossip->node->revocations.alarms; left > 0 && error >= 0;) {
         size_t count = 0;
@@ -377,9 +377,9 @@ enum gossip_standing gossip_standing(const struct gossip *gossip,
 {
     const struct gossip_node *node = gossip->node;
 
-    if (members_certificate(node, key) == NULL)
+    if (members_certificate(node, key) == nullptr)
         return GOSSIP_STANDING_UNKNOWN;
     if (standing_is_named(node, key))
         return GOSSIP_STANDING_EVICTED;
-    return standing_end(node, key) != NULL ? GOSSIP_STANDING_ORPHANED : GOSSIP_STANDING_MEMBER;
+    return standing_end(node, key) != nullptr ? GOSSIP_STANDING_ORPHANED : GOSSIP_STANDING_MEMBER;
 }

@@ -9,7 +9,7 @@
 bool joins_are_valid(const struct gossip_address *joins, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
-        if (joins == NULL || joins[i].port == 0)
+        if (joins == nullptr || joins[i].port == 0)
             return false;
     }
     return true;
@@ -25,7 +25,7 @@ int gossip_joins_set(struct gossip *gossip, const struct gossip_address *joins, 
     if (!joins_are_valid(joins, count))
         return GOSSIP_ERR_INVALID;
     copy = calloc(count + 1, sizeof(*copy));
-    if (copy == NULL)
+    if (copy == nullptr)
         return GOSSIP_ERR_NOMEM;
     if (count > 0)
         memcpy(copy, joins, count * sizeof(*copy));

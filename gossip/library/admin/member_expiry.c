@@ -10,15 +10,13 @@
 #include "gossip/state/museum.h"
 #include "gossip/sync/progress/reports.h"
 
-enum {
-    /* The pause between two removals, so that one record can name many members. */
-    PAUSE_PERIODS = 10,
-    /* The most members that we keep although they have expired, because they may return. Each costs
-     * a bit in every request for a report. */
-    WAITING_MAX = 1000,
-    /* Even a member whose hellos have slowed down fully sends a few in this time. */
-    CALL_BACK_MS = 4 * GOSSIP_HELLO_MAX_MS,
-};
+/* The pause between two removals, so that one record can name many members. */
+constexpr int PAUSE_PERIODS = 10;
+/* The most members that we keep although they have expired, because they may return. Each costs
+ * a bit in every request for a report. */
+constexpr int WAITING_MAX = 1000;
+/* Even a member whose hellos have slowed down fully sends a few in this time. */
+constexpr int CALL_BACK_MS = 4 * GOSSIP_HELLO_MAX_MS;
 
 static bool is_silent(const struct gossip_node *node, const struct peer *peer, uint64_t limit_ms)
 {
@@ -130,11 +128,11 @@ static int longest_silent_first(const void *a, const void *b)
 static int list_expired(const struct gossip *gossip, struct writer *keys)
 {
     const struct gossip_node *node = gossip->node;
-    const struct peer **waiting = NULL;
+    const struct peer **waiting = nullptr;
     size_t count = 0;
 
     if (node->peers.count - node->peers.out_count > WAITING_MAX &&
-        (waiting = calloc(node->peers.count, sizeof(*waiting))) == NULL)
+        (waiting = calloc(node->peers.count, sizeof(*waiting))) == nullptr)
         return GOSSIP_ERR_NOMEM;
     for (size_t i = 0; i < node->peers.current_count; i++) {
         const struct peer *peer = node->peers.items[node->peers.current[i]];
@@ -143,7 +141,7 @@ static int list_expired(const struct gossip *gossip, struct writer *keys)
             continue;
         if (absence_ms(node, peer) >= absence_last_ms(node, &peer->certificate))
             add_key(peer, keys);
-        else if (waiting != NULL)
+        else if (waiting != nullptr)
             waiting[count++] = peer;
     }
     if (count > WAITING_MAX) {
@@ -192,18 +190,18 @@ int member_expiry_free_name(struct gossip *gossip, size_t index,
 int member_expiry_work(struct gossip *gossip)
 {
     struct gossip_node *node = gossip->node;
-    struct writer keys = {0};
+    struct writer keys = {};
     int error;
 
-    if (gossip->expiry_ms > node->now_ms || gossip->options.transport == NULL || node->has_left)
+    if (gossip->expiry_ms > node->now_ms || gossip->options.transport == nullptr || node->has_left)
         return GOSSIP_OK;
     gossip->expiry_ms = node->now_ms + node->options.period_ms;
     note_hearing(gossip);
     error = list_expired(gossip, &keys);
     if (error >= 0 && keys.size > 0) {
         struct gossip_cluster *cluster =
-            gossip->key_reader.read == NULL || remove_check(gossip, keys.data, NULL) >= 0
-                ? NULL
+            gossip->key_reader.read == nullptr || remove_check(gossip, keys.data, nullptr) >= 0
+                ? nullptr
                 : gossip->key_reader.read(gossip->key_reader.context);
 
         error = remove_expired(gossip, &keys, cluster);

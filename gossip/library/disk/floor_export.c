@@ -9,19 +9,19 @@
 #include "gossip/state/museum.h"
 #include "gossip/state/outbox.h"
 
-enum { SLICE_BYTES = 262144 };
+constexpr int SLICE_BYTES = 262144;
 
 int floor_export_find_dropped(struct gossip_node *node, const struct take *take,
                               struct query *query, dropped_visit *visit, void *context)
 {
-    struct writer page = {0};
+    struct writer page = {};
     int result = give_page(node, query, &page);
     struct reader items = {page.data, page.size, 0, false};
     struct page_item item;
     struct place place;
 
     if (result >= 0)
-        *query = (struct query){0};
+        *query = (struct query){};
     while (result >= 0 && page_next(&items, &item)) {
         if (item.kind == PAGE_NEXT && !query_read(item.bytes, item.size, query))
             result = GOSSIP_ERR_DAMAGED;
@@ -61,7 +61,7 @@ static bool has_seen(const struct page_author *shown, const struct place *place)
 /* Whether the floor has a value of the key that counts: 1 or 0. */
 static int has_value(const struct gossip_node *node, const char *key)
 {
-    struct kept_event value = {0};
+    struct kept_event value = {};
     int found;
 
     while ((found = kept_next(kept_taken(node), key, &value)) > 0) {
@@ -86,7 +86,7 @@ static int name_dropped(void *context, const struct place *place)
     struct gossip_notice notice = {
         .kind = GOSSIP_NOTICE_VALUE_DROPPED,
         .dot = {authors_find(&node->authors, place_author(place)), place_seq(place)}};
-    struct writer buffer = {0};
+    struct writer buffer = {};
     int found = 0;
 
     for (size_t i = 0; i < naming->take->count && found == 0; i++) {
@@ -108,7 +108,7 @@ static bool may_drop_values(const struct gossip_node *node, const struct take *t
 {
     for (size_t i = 0; i < take->count; i++) {
         if (spans_cut(node, &take->authors[i]))
-            return node->keys != NULL;
+            return node->keys != nullptr;
     }
     return false;
 }
@@ -120,7 +120,7 @@ static int is_retained(struct gossip *gossip, const struct take *take, uint64_t 
     struct gossip_node *node = gossip->node;
     uint64_t skipped = 0;
 
-    if (gossip->options.retention == NULL)
+    if (gossip->options.retention == nullptr)
         return 1;
     for (size_t i = 0; i < take->floors.count; i++) {
         const struct author *author = node->authors.items[take->floors.authors[i]];
@@ -166,7 +166,7 @@ static int write_slice(struct gossip *gossip)
     if (more != 0 || state->refused < 0)
         return more < 0 ? more : state->refused;
     gossip_export_close(state->archive);
-    state->archive = NULL;
+    state->archive = nullptr;
     state->is_done = true;
     notice_push_text(
         gossip, &(struct gossip_notice){.kind = GOSSIP_NOTICE_EXPORTED, .number = state->events},
@@ -181,9 +181,9 @@ int floor_export_work(struct gossip *gossip, const struct take *take)
     uint64_t last_gone;
     int result;
 
-    if (gossip->options.saver == NULL || !node_keeps_events(node) || MUSEUM(DROP_UNSAVED))
+    if (gossip->options.saver == nullptr || !node_keeps_events(node) || MUSEUM(DROP_UNSAVED))
         return 0;
-    if (state->archive != NULL) {
+    if (state->archive != nullptr) {
         result = write_slice(gossip);
         /* The export does not fit on the disk, and only taking the floor can make room. So we skip
          * the export, unless values could be lost. */
@@ -219,9 +219,9 @@ int floor_export_work(struct gossip *gossip, const struct take *take)
 
 void floor_export_end(struct gossip *gossip)
 {
-    if (gossip->floor_export.archive != NULL) {
+    if (gossip->floor_export.archive != nullptr) {
         gossip_export_close(gossip->floor_export.archive);
         gossip->options.saver->ops->discard(gossip->options.saver);
     }
-    gossip->floor_export = (struct floor_export){0};
+    gossip->floor_export = (struct floor_export){};
 }

@@ -2,7 +2,7 @@
 
 #include "gossip/base/least.h"
 
-enum { MINUTE_MS = 60000 };
+constexpr int MINUTE_MS = 60000;
 
 /* Pauses begin shorter for a full disk, since only an attempt shows whether it has room for all. */
 static void begin_pause(struct floor_retry *retry, bool hit_limit, uint64_t now_ms)

@@ -6,13 +6,11 @@
 #ifndef GOSSIP_FLOOR_RETRY_H
 #define GOSSIP_FLOOR_RETRY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
-enum {
-    FLOOR_RETRY_AT_ONCE = 5, /* After so many failures, pruning more has stopped helping. */
-    FLOOR_RETRY_PAUSE_MAX_MS = 60 * 60000,
-};
+/* After so many failures, pruning more has stopped helping. */
+constexpr int FLOOR_RETRY_AT_ONCE = 5;
+constexpr int FLOOR_RETRY_PAUSE_MAX_MS = 60 * 60000;
 
 /* All zero: no floor has failed. */
 struct floor_retry {

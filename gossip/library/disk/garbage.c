@@ -3,7 +3,7 @@
 #include "gossip/floors/raise.h"
 #include "gossip/floors/reclaimable.h"
 
-enum { COPIES_SETTLE_MS = 60000 };
+constexpr int COPIES_SETTLE_MS = 60000;
 
 bool garbage_may_drop(const struct garbage *garbage, const struct gossip_node *node)
 {
@@ -43,10 +43,10 @@ static bool has_cut_below_floor(const struct gossip_node *node)
 {
     const struct author *author = node->authors.cut;
 
-    while (author != NULL &&
+    while (author != nullptr &&
            !author_is_contested(author, author->stored.floor + (node->floor.marks.taken > 0)))
         author = author->next_cut;
-    return author != NULL && node->floor.exists;
+    return author != nullptr && node->floor.exists;
 }
 
 int garbage_purge(struct garbage *garbage, struct gossip_node *node, uint64_t revision)

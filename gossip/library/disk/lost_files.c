@@ -5,7 +5,9 @@
 #include "gossip/library/handle.h"
 #include "gossip/library/writes/queue.h"
 
-enum { LOOK_MS = 250, PAUSE_LEAST_MS = 1000, PAUSE_MOST_MS = 16000 };
+constexpr int LOOK_MS = 250;
+constexpr int PAUSE_LEAST_MS = 1000;
+constexpr int PAUSE_MOST_MS = 16000;
 
 int lost_files_work(struct gossip *gossip)
 {
@@ -49,7 +51,7 @@ bool lost_files_refuse_writes(const struct gossip *gossip)
 
 void lost_files_guard(struct gossip *gossip)
 {
-    if (gossip->next != NULL && lost_files_refuse_writes(gossip) &&
+    if (gossip->next != nullptr && lost_files_refuse_writes(gossip) &&
         queue_refuse_waiting(gossip, GOSSIP_ERR_FULL))
         gossip->lost_files.has_refused = true;
 }

@@ -2,7 +2,7 @@
 
 #include "gossip/members/holdings.h"
 
-enum { LASTS_MS = 10 * 60000 };
+constexpr int LASTS_MS = 10 * 60000;
 
 /* A full node is rebuilt after each failed save, and may never get as far as setting has_diverged.
  * So a peer that differs in our own events counts too. */

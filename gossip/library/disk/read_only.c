@@ -8,12 +8,10 @@
 #include "gossip/library/handle.h"
 #include "gossip/members/absence.h"
 
-enum {
-    /* A full node tries to write this often even without a sign of room, since a little room may
-     * go unnoticed. A retry can cost a megabyte of traffic. */
-    BLIND_RETRY_MS = 15 * 60000,
-    TRUSTED_FAILURES_MAX = 3,
-};
+/* A full node tries to write this often even without a sign of room, since a little room may
+ * go unnoticed. A retry can cost a megabyte of traffic. */
+constexpr int BLIND_RETRY_MS = 15 * 60000;
+constexpr int TRUSTED_FAILURES_MAX = 3;
 
 void read_only_tell(struct gossip *gossip, bool is_full)
 {
@@ -24,15 +22,15 @@ void read_only_tell(struct gossip *gossip, bool is_full)
 
 int read_only_start(struct gossip *gossip)
 {
-    uint64_t boot = gossip->options.transport == NULL ? 0 : gossip->node->boot.count;
+    uint64_t boot = gossip->options.transport == nullptr ? 0 : gossip->node->boot.count;
 
     gossip_node_destroy(gossip->node);
-    gossip->node = NULL;
+    gossip->node = nullptr;
     gossip->read_only = true;
     gossip->is_start_unsaved = true;
     retry_begin(&gossip->room.retry, false, handle_now_ms(gossip));
     read_only_tell(gossip, true);
-    return rebuild_make_node(gossip, boot, NULL);
+    return rebuild_make_node(gossip, boot, nullptr);
 }
 
 /* A node that is full to its limit knows when that ends, and so does a jammed one, which would
@@ -92,7 +90,7 @@ int read_only_begin(struct gossip *gossip, bool is_floor)
     gossip_stats(gossip, &past);
     gossip->read_only = false;
     gossip->is_start_unsaved = false;
-    lasting.start = (struct since_start){0};
+    lasting.start = (struct since_start){};
     lasting.supply = SUPPLY_LACKING;
     error = rebuild_make_node(gossip, gossip->saved_boot, &lasting);
     if (error >= 0) {
@@ -122,7 +120,7 @@ static int test_write(struct gossip *gossip, size_t size)
         {.kind = GOSSIP_RECORD_META, .as.meta = {.name = "boot", .bytes = zeros, .size = size}},
         {.kind = GOSSIP_RECORD_META,
          .as.meta = {.name = "boot", .number = gossip->node->amnesia.known_boot}}};
-    int error = zeros == NULL ? GOSSIP_ERR_NOMEM : store->ops->save(store, records, 2);
+    int error = zeros == nullptr ? GOSSIP_ERR_NOMEM : store->ops->save(store, records, 2);
 
     free(zeros);
     retry_note_test(&gossip->room.retry, error >= 0);
@@ -196,7 +194,7 @@ int read_only_save_returns(struct gossip *gossip)
     struct gossip_record record;
     int result;
 
-    if (!gossip->read_only || gossip->is_start_unsaved || gossip->options.transport == NULL ||
+    if (!gossip->read_only || gossip->is_start_unsaved || gossip->options.transport == nullptr ||
         gossip->returns_retry_ms > node->now_ms)
         return GOSSIP_OK;
     result = absence_record(node, &record);

@@ -6,10 +6,8 @@
 #include "gossip/library/reads/consumer.h"
 #include "gossip/members/absence.h"
 
-enum {
-    NO_MEMORY_MAX = 3,
-    NO_DESCRIPTOR_PAUSE_MS = 1000,
-};
+constexpr int NO_MEMORY_MAX = 3;
+constexpr int NO_DESCRIPTOR_PAUSE_MS = 1000;
 
 int rebuild_make_node(struct gossip *gossip, uint64_t boot_count, const struct lasting *lasting)
 {
@@ -21,7 +19,7 @@ int rebuild_make_node(struct gossip *gossip, uint64_t boot_count, const struct l
         .now_ms = handle_now_ms(gossip),
         .wall_ms = handle_wall_ms(gossip),
         .boot_count = boot_count,
-        .is_offline = gossip->options.transport == NULL,
+        .is_offline = gossip->options.transport == nullptr,
         .is_read_only = gossip->read_only,
         .is_uncounted = gossip->is_start_unsaved,
         .index_every = gossip->index_every,
@@ -63,7 +61,7 @@ int rebuild_save_start(struct gossip *gossip)
     gossip->saved_boot = gossip->node->boot.count;
     notices_push_all(gossip, &effects);
     /* A process that only reads must not change the side file. */
-    return gossip->options.transport != NULL || effects.record_count > 0
+    return gossip->options.transport != nullptr || effects.record_count > 0
                ? side_file_write(gossip, true)
                : GOSSIP_OK;
 }
@@ -94,7 +92,7 @@ int rebuild_node(struct gossip *gossip)
     gossip->past = past; /* Counters go on. */
     keep_run(gossip->node, stale);
     absence_keep(gossip->node, stale);
-    gossip->saved = (struct gossip_stats){0};
+    gossip->saved = (struct gossip_stats){};
     gossip_node_destroy(stale);
     gossip->is_stale = false;
     return GOSSIP_OK;

@@ -2,7 +2,7 @@
 
 #include "gossip/base/least.h"
 
-enum { UNWATCHED_MOST_MS = 4000 };
+constexpr int UNWATCHED_MOST_MS = 4000;
 
 void retry_begin(struct retry *retry, bool is_watched, uint64_t now_ms)
 {

@@ -6,10 +6,10 @@
 #ifndef GOSSIP_RETRY_H
 #define GOSSIP_RETRY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
-enum { RETRY_LEAST_MS = 1000, RETRY_MOST_MS = 60000 };
+constexpr int RETRY_LEAST_MS = 1000;
+constexpr int RETRY_MOST_MS = 60000;
 
 /* All zero: no save has found the disk full. */
 struct retry {

@@ -7,7 +7,8 @@
 #include "gossip/library/host.h"
 #include "gossip/publish/epoch.h"
 
-enum { TWIN_RETRY_MS = 60000, TWIN_REFRESH_MS = 1000 };
+constexpr int TWIN_RETRY_MS = 60000;
+constexpr int TWIN_REFRESH_MS = 1000;
 
 int side_file_write(struct gossip *gossip, bool is_saved)
 {
@@ -50,7 +51,7 @@ void side_file_write_twin(struct gossip *gossip, bool is_saved)
     bool had_failed = twin->has_failed;
     bool is_other = memcmp(twin->author, own->stored.id, GOSSIP_ID_SIZE) != 0;
 
-    if (twin->place == NULL || gossip->is_start_unsaved || !epoch_has_all_events(gossip->node))
+    if (twin->place == nullptr || gossip->is_start_unsaved || !epoch_has_all_events(gossip->node))
         return;
     if (gossip->node->now_ms < twin->retry_ms &&
         (had_failed ||

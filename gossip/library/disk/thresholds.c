@@ -2,28 +2,28 @@
 
 #include "gossip/base/least.h"
 
-enum {
-    MIB = 1 << 20,
-    STEPS = 16,
-    STEP_MOST = 64 * MIB,
-    /* A node becomes full this part of a step early, and leaves that state twice as far below. So
-     * it does not change its state with each event. */
-    MARGIN_PART = 8,
-    GROWN_BYTES = 600,  /* What slices add to a value: its proof, links, and half-empty pages. */
-    GROWING_EVENTS = 3, /* Slices stop adding that once so many events for each value have gone. */
-    LOG_AND_RESERVE_MOST = 12 * MIB,
-    /* A compaction stores the values again, with their links and the events that come meanwhile. */
-    COMPACTION_FIFTHS = 7,
-    EARLY_PART = 3, /* Early pruning gives up at most this part of the history. */
-    NEAR_FIFTHS = 4,
-    NEAR_ENDS_FIFTHS = 3,
-    TIGHT_QUARTERS = 3,
-    COUNTS_PART = 8,
-    /* A peer's floor in which all values have changed must fit beside them. */
-    VALUES_MOST_PART = 2,
-    /* While values take at most this part of the room, compactions fit and no write waits long. */
-    PLANNED_PART = 6,
-};
+constexpr int MIB = 1 << 20;
+constexpr int STEPS = 16;
+constexpr int STEP_MOST = 64 * MIB;
+/* A node becomes full this part of a step early, and leaves that state twice as far below. So
+ * it does not change its state with each event. */
+constexpr int MARGIN_PART = 8;
+/* What slices add to a value: its proof, links, and half-empty pages. */
+constexpr int GROWN_BYTES = 600;
+/* Slices stop adding that once so many events for each value have gone. */
+constexpr int GROWING_EVENTS = 3;
+constexpr int LOG_AND_RESERVE_MOST = 12 * MIB;
+/* A compaction stores the values again, with their links and the events that come meanwhile. */
+constexpr int COMPACTION_FIFTHS = 7;
+constexpr int EARLY_PART = 3; /* Early pruning gives up at most this part of the history. */
+constexpr int NEAR_FIFTHS = 4;
+constexpr int NEAR_ENDS_FIFTHS = 3;
+constexpr int TIGHT_QUARTERS = 3;
+constexpr int COUNTS_PART = 8;
+/* A peer's floor in which all values have changed must fit beside them. */
+constexpr int VALUES_MOST_PART = 2;
+/* While values take at most this part of the room, compactions fit and no write waits long. */
+constexpr int PLANNED_PART = 6;
 
 uint64_t thresholds_step(uint64_t limit)
 {

@@ -4,11 +4,9 @@
 #include "gossip/library/handle.h"
 #include "gossip/values/segment.h"
 
-enum {
-    MIB = 1 << 20,
-    FULL_MS = 3600000,
-    MARGIN_BYTES = 2 * MIB, /* For the log and the reserve, which grow with the store. */
-};
+constexpr int MIB = 1 << 20;
+constexpr int FULL_MS = 3600000;
+constexpr int MARGIN_BYTES = 2 * MIB; /* For the log and the reserve, which grow with the store. */
 
 void volume_note_full(struct gossip *gossip)
 {

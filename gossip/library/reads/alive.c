@@ -10,7 +10,8 @@
 #include "gossip/members/holdings.h"
 #include "gossip/members/presence.h"
 
-enum { BACK_PERIODS = 2, MEETING_PERIODS = 10 };
+constexpr int BACK_PERIODS = 2;
+constexpr int MEETING_PERIODS = 10;
 
 struct alive_member {
     uint64_t key;
@@ -39,7 +40,7 @@ void alive_close(struct gossip *gossip)
     if (--gossip->alive.views > 0)
         return;
     free(gossip->alive.members);
-    gossip->alive = (struct alive){0};
+    gossip->alive = (struct alive){};
 }
 
 static bool is_long_lost(const struct gossip_node *node, const struct peer *peer)
@@ -131,7 +132,7 @@ static void review_member(const struct gossip_node *node, const struct peer *pee
 
 static bool is_self_up(const struct gossip_node *node)
 {
-    return !node->has_left && node->standing.end == NULL;
+    return !node->has_left && node->standing.end == nullptr;
 }
 
 static int reserve(struct alive *alive, size_t count)
@@ -140,7 +141,7 @@ static int reserve(struct alive *alive, size_t count)
     struct alive_member *members =
         array_reserve(alive->members, &alive->capacity, count + 1, sizeof(*members));
 
-    if (members == NULL)
+    if (members == nullptr)
         return GOSSIP_ERR_NOMEM;
     memset(members + before, 0, (alive->capacity - before) * sizeof(*members));
     alive->members = members;
@@ -220,7 +221,7 @@ int alive_list(const struct gossip *gossip, struct writers *writers)
     const struct alive *alive = &gossip->alive;
     uint64_t *keys = realloc(writers->keys, (node->peers.current_count + 1) * sizeof(*keys));
 
-    if (keys == NULL)
+    if (keys == nullptr)
         return GOSSIP_ERR_NOMEM;
     *writers = (struct writers){.keys = keys, .digest = alive->digest};
     if (is_self_up(node))
@@ -240,11 +241,11 @@ bool writers_have(const struct writers *writers, const uint8_t key[GOSSIP_KEY_SI
     uint64_t digits = digits_of(key);
 
     return writers->count > 0 &&
-           bsearch(&digits, writers->keys, writers->count, sizeof(digits), compare_keys) != NULL;
+           bsearch(&digits, writers->keys, writers->count, sizeof(digits), compare_keys) != nullptr;
 }
 
 void writers_clear(struct writers *writers)
 {
     free(writers->keys);
-    *writers = (struct writers){0};
+    *writers = (struct writers){};
 }

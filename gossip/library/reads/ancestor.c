@@ -50,7 +50,7 @@ static int show_kept(struct gossip *gossip, const char *key, const struct keyed_
                      struct gossip_event *ret_event)
 {
     struct gossip_event_record record = {.author = value->dot.author, .seq = value->dot.seq};
-    struct kept_event kept = {0};
+    struct kept_event kept = {};
     struct frame frame;
     int result;
 
@@ -79,9 +79,9 @@ static int show_kept(struct gossip *gossip, const char *key, const struct keyed_
 
 int ancestor_find(struct gossip *gossip, const char *key, struct gossip_event *ret_event)
 {
-    struct siblings siblings = {0};
-    struct search search = {0};
-    struct kept_event kept = {0};
+    struct siblings siblings = {};
+    struct search search = {};
+    struct kept_event kept = {};
     bool is_found = false;
     int error = siblings_find(gossip->node, key, gossip_clock(gossip), &siblings);
 

@@ -7,13 +7,13 @@
 #include "gossip/base/small_limits.h"
 #include "gossip/library/reads/reader.h"
 
-static constexpr size_t KEYS_AT_ONCE = SHIPPED_OR_SMALL(256, 3);
-static constexpr size_t EVENTS_AT_ONCE = SHIPPED_OR_SMALL(32, 2);
+constexpr size_t KEYS_AT_ONCE = SHIPPED_OR_SMALL(256, 3);
+constexpr size_t EVENTS_AT_ONCE = SHIPPED_OR_SMALL(32, 2);
 /* To follow an event costs about as much as to count so many keys. */
-static constexpr uint64_t EVENT_COST = 8;
-static constexpr uint64_t EVENTS_ALWAYS_FOLLOWED = 1024;
+constexpr uint64_t EVENT_COST = 8;
+constexpr uint64_t EVENTS_ALWAYS_FOLLOWED = 1024;
 /* Beyond this, a listing finds the conflicts by reading all keys. */
-static constexpr size_t CONFLICT_BYTES_MAX = SHIPPED_OR_SMALL(8 << 20, 128);
+constexpr size_t CONFLICT_BYTES_MAX = SHIPPED_OR_SMALL(8 << 20, 128);
 
 struct census {
     bool has_count;

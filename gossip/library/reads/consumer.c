@@ -16,7 +16,7 @@ static int load(void *context, const struct gossip_record *record)
 
     if (record->kind != GOSSIP_RECORD_META)
         return 1; /* Meta records come first: stop here. */
-    if (strcmp(meta->name, name) == 0 && meta->bytes == NULL)
+    if (strcmp(meta->name, name) == 0 && meta->bytes == nullptr)
         *(uint64_t *)context = meta->number;
     return 0;
 }
@@ -90,7 +90,7 @@ static void tell_poison(struct gossip *gossip, struct gossip_dot dot)
     const struct certificate *certificate =
         members_certificate(gossip->node, gossip->node->authors.items[dot.author]->stored.key);
 
-    if (certificate != NULL)
+    if (certificate != nullptr)
         memcpy(notice.name, certificate->name, sizeof(notice.name));
     notice_push(gossip, &notice);
 }
@@ -130,7 +130,7 @@ int gossip_event_pop(struct gossip *gossip, struct gossip_event *ret_event)
             return found;
         if (cursor_refute(&gossip->cursor, &event)) {
             gossip->after = 0;
-            gossip->popped_floor = (struct floor_marks){0};
+            gossip->popped_floor = (struct floor_marks){};
             error = cursor_follow_floor(gossip);
             if (error < 0)
                 return error;
@@ -145,7 +145,7 @@ int gossip_event_pop(struct gossip *gossip, struct gossip_event *ret_event)
             if (error < 0)
                 return error; /* The next call shows it. */
             pass(gossip, &event);
-            if (ret_event != NULL)
+            if (ret_event != nullptr)
                 *ret_event = event;
             return 1;
         }

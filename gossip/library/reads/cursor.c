@@ -14,16 +14,16 @@ void cursor_clear(struct cursor *cursor)
 {
     free(cursor->passed);
     token_clear(&cursor->unknown);
-    *cursor = (struct cursor){0};
+    *cursor = (struct cursor){};
 }
 
 /* Returns the entry of an author that was unknown, and leaves a seq of 0 in its place. */
 static struct token_entry take_unknown(struct token *unknown, const struct author *author)
 {
     const struct token_entry *found = token_find(unknown, author->stored.id);
-    struct token_entry entry = found != NULL ? *found : (struct token_entry){0};
+    struct token_entry entry = found != nullptr ? *found : (struct token_entry){};
 
-    if (found != NULL)
+    if (found != nullptr)
         unknown->entries[found - unknown->entries].seq = 0;
     return entry;
 }
@@ -36,7 +36,7 @@ int cursor_reserve(struct cursor *cursor, const struct gossip *gossip)
     if (count <= cursor->count)
         return GOSSIP_OK;
     passed = array_reserve(cursor->passed, &cursor->capacity, count, sizeof(*passed));
-    if (passed == NULL)
+    if (passed == nullptr)
         return GOSSIP_ERR_NOMEM;
     for (size_t i = cursor->count; i < count; i++)
         passed[i] = take_unknown(&cursor->unknown, gossip->node->authors.items[i]);
@@ -61,12 +61,12 @@ void cursor_pass(struct cursor *cursor, const struct gossip_event *event)
 bool cursor_refute(struct cursor *cursor, const struct gossip_event *event)
 {
     struct token_entry *passed =
-        cursor_has_passed(cursor, event->dot) ? &cursor->passed[event->dot.author] : NULL;
+        cursor_has_passed(cursor, event->dot) ? &cursor->passed[event->dot.author] : nullptr;
 
-    if (passed == NULL || passed->seq != event->dot.seq || event->contested ||
+    if (passed == nullptr || passed->seq != event->dot.seq || event->contested ||
         token_entry_fits(passed, event->hash))
         return false;
-    *passed = (struct token_entry){0};
+    *passed = (struct token_entry){};
     return true;
 }
 
@@ -101,7 +101,7 @@ struct token_entry cursor_floor_of(const struct author *author)
     if (entry.seq >= author_have(author)) {
         entry.seq = author_have(author);
         memcpy(entry.head, author_head(author), TOKEN_HEAD_SIZE);
-    } else if (author->base != NULL) {
+    } else if (author->base != nullptr) {
         memcpy(entry.head, author->base->chain.hash, TOKEN_HEAD_SIZE);
     }
     return entry;
@@ -194,7 +194,7 @@ static int check_fit(struct gossip *gossip, const struct author *author,
         return 1;
     *ret_misfit = MISFIT_OTHER;
     if (entry->seq == author->stored.floor)
-        return author->base == NULL || token_entry_fits(entry, author->base->chain.hash);
+        return author->base == nullptr || token_entry_fits(entry, author->base->chain.hash);
     error = look(gossip, author->stored.number, entry->seq, &stored);
     return error < 0 ? error : token_entry_fits(entry, stored.hash);
 }
@@ -227,7 +227,7 @@ int cursor_resume(struct cursor *cursor, struct gossip *gossip, struct token *to
         return error;
     if (token->count > 0) {
         cursor->unknown.entries = malloc(token->count * sizeof(*token->entries));
-        if (cursor->unknown.entries == NULL)
+        if (cursor->unknown.entries == nullptr)
             return GOSSIP_ERR_NOMEM;
         cursor->unknown.count = token->count;
         memcpy(cursor->unknown.entries, token->entries, token->count * sizeof(*token->entries));
@@ -307,7 +307,7 @@ char *cursor_to_text(const struct cursor *cursor, const struct gossip *gossip)
 {
     void *buffer = malloc(cursor_text_capacity(cursor, cursor->count));
 
-    return buffer == NULL ? NULL : cursor_write_text(cursor, gossip, buffer);
+    return buffer == nullptr ? nullptr : cursor_write_text(cursor, gossip, buffer);
 }
 
 int host_cursor_now(struct gossip *gossip, char **ret_cursor)
@@ -321,10 +321,8 @@ int host_cursor_now(struct gossip *gossip, char **ret_cursor)
     return error;
 }
 
-static void note_misfit(void *context, enum misfit misfit, struct gossip_dot dot)
+static void note_misfit(void *context, enum misfit, struct gossip_dot)
 {
-    (void)misfit;
-    (void)dot;
     *(bool *)context = true;
 }
 
@@ -375,7 +373,7 @@ int gossip_cursor(struct gossip *gossip, char **ret_cursor)
     if (error < 0)
         return error;
     text = cursor_to_text(&gossip->cursor, gossip);
-    if (text == NULL)
+    if (text == nullptr)
         return GOSSIP_ERR_NOMEM;
     *ret_cursor = text;
     return GOSSIP_OK;
@@ -383,16 +381,16 @@ int gossip_cursor(struct gossip *gossip, char **ret_cursor)
 
 int gossip_resume(struct gossip *gossip, const char *text)
 {
-    struct cursor cursor = {0};
-    struct token token = {0};
+    struct cursor cursor = {};
+    struct token token = {};
     bool has_misfit = false;
     bool has_missed = false;
     int error = node_keeps_events(gossip->node) ? check_readable(gossip) : GOSSIP_ERR_OBSERVER;
 
-    if (error >= 0 && text != NULL && strcmp(text, "now") == 0)
+    if (error >= 0 && text != nullptr && strcmp(text, "now") == 0)
         error = cursor_pass_until(&cursor, gossip, gossip->node->delivery);
     else if (error >= 0)
-        error = token_decode(TOKEN_CURSOR, gossip->node->identity->cluster, text, &token, NULL);
+        error = token_decode(TOKEN_CURSOR, gossip->node->identity->cluster, text, &token, nullptr);
     if (error >= 0)
         error = cursor_resume(&cursor, gossip, &token, note_misfit, &has_misfit);
     if (error >= 0)

@@ -35,7 +35,7 @@ struct gossip_history {
 
 void gossip_history_close(struct gossip_history *history)
 {
-    if (history == NULL)
+    if (history == nullptr)
         return;
     siblings_clear(&history->present);
     gossip_values_close(history->kept);
@@ -54,7 +54,7 @@ static int find_authors(struct gossip_history *history)
         struct head *heads =
             array_reserve(history->heads, &history->capacity, history->count + 1, sizeof(*heads));
 
-        if (heads == NULL)
+        if (heads == nullptr)
             return GOSSIP_ERR_NOMEM;
         dot.seq = least(dot.seq, gossip_vclock_get(&node->have, dot.author));
         history->heads = heads;
@@ -67,7 +67,7 @@ static int find_authors(struct gossip_history *history)
 static int find_kept(struct gossip_history *history)
 {
     const struct authors *authors = &history->gossip->node->authors;
-    struct gossip_vclock floor = {0};
+    struct gossip_vclock floor = {};
     int error = GOSSIP_OK;
 
     for (uint32_t i = 0; i < authors->count && error >= 0; i++)
@@ -98,7 +98,8 @@ int gossip_history_open_with(struct gossip *gossip, const struct gossip_query *g
     key = query.key;
     query = (struct gossip_query){.size = sizeof(query), .key = key, .partial = query.partial};
     history = calloc(1, sizeof(*history));
-    error = history == NULL ? GOSSIP_ERR_NOMEM : gossip_values_open(gossip, &query, &history->kept);
+    error =
+        history == nullptr ? GOSSIP_ERR_NOMEM : gossip_values_open(gossip, &query, &history->kept);
 
     if (error >= 0) {
         history->gossip = gossip;
@@ -172,7 +173,7 @@ static int show_head(struct gossip_history *history, struct head *head, struct g
 
 static int show_next(struct gossip_history *history, struct gossip_value *value)
 {
-    struct head *last = NULL;
+    struct head *last = nullptr;
     int error = key_index_prepare(history->gossip->node);
 
     for (size_t i = 0; i < history->count && error >= 0; i++) {
@@ -180,10 +181,10 @@ static int show_next(struct gossip_history *history, struct gossip_value *value)
 
         if (head->dot.seq > 0 && head->delivery == 0)
             error = seek(history, head);
-        if (head->dot.seq > 0 && (last == NULL || head->delivery > last->delivery))
+        if (head->dot.seq > 0 && (last == nullptr || head->delivery > last->delivery))
             last = head;
     }
-    if (error < 0 || last != NULL)
+    if (error < 0 || last != nullptr)
         return error < 0 ? error : show_head(history, last, value);
     while ((error = gossip_values_next(history->kept, value)) > 0 &&
            !is_wanted(history, value->dot))
@@ -196,7 +197,7 @@ int gossip_history_next(struct gossip_history *history, struct gossip_value *ret
 {
     struct gossip_value value = {.size = sizeof(value), .key = history->key};
     bool is_present = false;
-    int found = ret_value != NULL && ret_value->size < offsetof(struct gossip_value, ttl_ms)
+    int found = ret_value != nullptr && ret_value->size < offsetof(struct gossip_value, ttl_ms)
                     ? GOSSIP_ERR_INVALID
                     : check_readable(history->gossip);
 
@@ -213,9 +214,9 @@ int gossip_history_next(struct gossip_history *history, struct gossip_value *ret
         if (event->dot.author == value.dot.author && event->dot.seq == value.dot.seq)
             is_present = true;
     }
-    if (ret_is_present != NULL)
+    if (ret_is_present != nullptr)
         *ret_is_present = is_present;
-    if (ret_value != NULL)
+    if (ret_value != nullptr)
         options_write(ret_value, &value, sizeof(value));
     return 1;
 }

@@ -14,7 +14,7 @@
 #include "gossip/values/key_index.h"
 
 /* So many items of the index take about as long as one event of the log. */
-static constexpr size_t ITEMS_PER_STEP = 16;
+constexpr size_t ITEMS_PER_STEP = 16;
 
 struct found {
     struct gossip_dot dot;
@@ -43,7 +43,7 @@ struct key_log {
 
 void key_log_close(struct key_log *log)
 {
-    if (log == NULL)
+    if (log == nullptr)
         return;
     gossip_vclock_clear(&log->clock);
     gossip_vclock_clear(&log->earlier);
@@ -58,7 +58,7 @@ int key_log_open(struct gossip *gossip, const char *prefix, size_t last, size_t 
 {
     struct key_log *log = malloc(sizeof(*log));
 
-    if (log == NULL)
+    if (log == nullptr)
         return GOSSIP_ERR_NOMEM;
     *log = (struct key_log){.gossip = gossip, .last = last, .count_max = count_max};
     memcpy(log->prefix, prefix, strlen(prefix) + 1);
@@ -112,7 +112,7 @@ static int add(struct key_log *log, struct gossip_dot dot)
     if (log->count == log->count_max)
         return KEY_LOG_TOO_MANY;
     found = array_reserve(log->found, &log->capacity, log->count + 1, sizeof(*found));
-    if (found == NULL)
+    if (found == nullptr)
         return GOSSIP_ERR_NOMEM;
     log->found = found;
     found[log->count++] = (struct found){.dot = dot};
@@ -209,7 +209,7 @@ int key_log_search(struct key_log *log, unsigned steps)
     int result = check_readable(log->gossip);
 
     if (result >= 0)
-        result = node->keys == NULL ? KEY_LOG_GIVEN_UP : key_index_prepare(node);
+        result = node->keys == nullptr ? KEY_LOG_GIVEN_UP : key_index_prepare(node);
     for (unsigned i = 0; i < steps && result == KEY_LOG_SEARCHING; i++) {
         if (!log->is_listed)
             result = list_next(log);

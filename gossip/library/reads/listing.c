@@ -12,7 +12,7 @@
 #include "gossip/library/reads/census.h"
 #include "gossip/library/reads/reader.h"
 
-static constexpr size_t LOOK_AT_ONCE = SHIPPED_OR_SMALL(256, 3);
+constexpr size_t LOOK_AT_ONCE = SHIPPED_OR_SMALL(256, 3);
 
 struct gossip_listing {
     struct gossip *gossip;

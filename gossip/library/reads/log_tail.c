@@ -86,11 +86,11 @@ int log_tail_open(struct gossip *gossip, enum gossip_log_kind kind,
     if (error < 0)
         return error;
     log = calloc(1, sizeof(*log));
-    if (log == NULL)
+    if (log == nullptr)
         return GOSSIP_ERR_NOMEM;
     *log = (struct log_tail){.gossip = gossip, .kind = kind, .bounds = *bounds, .shown = NO_AUTHOR};
     log->tails = calloc(authors->count + 1, sizeof(*log->tails));
-    error = log->tails == NULL ? GOSSIP_ERR_NOMEM : find_after(log);
+    error = log->tails == nullptr ? GOSSIP_ERR_NOMEM : find_after(log);
     if (error < 0) {
         log_tail_close(log);
         return error;
@@ -100,7 +100,7 @@ int log_tail_open(struct gossip *gossip, enum gossip_log_kind kind,
         const struct author *author = authors->items[i];
         struct tail *tail = &log->tails[i];
         uint64_t counts = author_have(author);
-        uint64_t end = bounds->ends == NULL ? UINT64_MAX : gossip_vclock_get(bounds->ends, i);
+        uint64_t end = bounds->ends == nullptr ? UINT64_MAX : gossip_vclock_get(bounds->ends, i);
 
         tail->first = kind == GOSSIP_LOG_EVENTS ? author->stored.floor + 1 : counts + 1;
         tail->seq = kind == GOSSIP_LOG_EVENTS ? counts : author->stored.have;
@@ -114,7 +114,7 @@ int log_tail_open(struct gossip *gossip, enum gossip_log_kind kind,
 
 void log_tail_close(struct log_tail *log)
 {
-    if (log == NULL)
+    if (log == nullptr)
         return;
     for (uint32_t i = 0; i < log->count; i++)
         rewind_destroy(log->tails[i].rewind);
@@ -128,9 +128,9 @@ static int clock_of(struct log_tail *log, uint32_t number, const struct gossip_v
 {
     struct tail *tail = &log->tails[number];
 
-    if (tail->rewind == NULL)
+    if (tail->rewind == nullptr)
         tail->rewind = rewind_create(number);
-    if (tail->rewind == NULL)
+    if (tail->rewind == nullptr)
         return GOSSIP_ERR_NOMEM;
     return rewind_to(tail->rewind, &log->gossip->node->contexts, tail->seq, ret_clock);
 }
@@ -156,7 +156,8 @@ static int check_bounds(struct log_tail *log, uint32_t number)
     const struct log_tail_bounds *bounds = &log->bounds;
     struct tail *tail = &log->tails[number];
 
-    if ((bounds->starts != NULL && gossip_vclock_covers_dot(bounds->starts, number, tail->seq)) ||
+    if ((bounds->starts != nullptr &&
+         gossip_vclock_covers_dot(bounds->starts, number, tail->seq)) ||
         hlc_ms(tail->event.hlc) < bounds->since_ms)
         tail->is_asked_for = false;
     if (!tail->is_asked_for || bounds->after.seq == 0)
@@ -239,7 +240,7 @@ static int find_last(struct log_tail *log, uint32_t *ret_last)
 /* Of authors that are not requested, leaves only the events that requested ones have seen. */
 static int leave_seen(struct log_tail *log)
 {
-    struct gossip_vclock seen = {0};
+    struct gossip_vclock seen = {};
     int error = GOSSIP_OK;
 
     for (uint32_t i = 0; i < log->count && error >= 0; i++) {

@@ -10,14 +10,12 @@
 #include "gossip/members/members.h"
 #include "gossip/values/key_index.h"
 
-enum {
-    STOPS_MAX = 16384,
-    STEPS_LEAST = 64,
-    ROWS_PER_STEP = 16, /* So a seek that is given up has added little to the cost. */
-    /* A step counts as a page, and with the size of the event that it reads. */
-    STEP_BYTES = 4096,
-    BYTES_AT_ONCE = 1 << 20,
-};
+constexpr int STOPS_MAX = 16384;
+constexpr int STEPS_LEAST = 64;
+constexpr int ROWS_PER_STEP = 16; /* So a seek that is given up has added little to the cost. */
+/* A step counts as a page, and with the size of the event that it reads. */
+constexpr int STEP_BYTES = 4096;
+constexpr int BYTES_AT_ONCE = 1 << 20;
 
 struct walk {
     struct gossip_reader *reader;
@@ -27,7 +25,7 @@ struct walk {
 void prefix_seek_clear(struct prefix_seek *seek)
 {
     free(seek->stops);
-    *seek = (struct prefix_seek){0};
+    *seek = (struct prefix_seek){};
 }
 
 static int add_stop(void *context, const struct gossip_record *record)
@@ -36,7 +34,7 @@ static int add_stop(void *context, const struct gossip_record *record)
     struct prefix_seek *seek = &walk->reader->seek;
     uint64_t *stops = array_reserve(seek->stops, &seek->capacity, seek->count + 1, sizeof(*stops));
 
-    if (stops == NULL)
+    if (stops == nullptr)
         return GOSSIP_ERR_NOMEM;
     seek->stops = stops;
     stops[seek->count++] = record->as.event.delivery;
@@ -75,7 +73,7 @@ static int step_in_keys(struct walk *walk, const char *prefix)
         seek->dot = (struct gossip_dot){0, GOSSIP_COUNTER_MAX};
     } else {
         seek->stage = reader->is_of_view ? SEEK_DONE : SEEK_AUTHORS;
-        seek->dot = (struct gossip_dot){0};
+        seek->dot = (struct gossip_dot){};
     }
     return found;
 }
@@ -84,7 +82,7 @@ static const char *name_of(const struct gossip_node *node, const uint8_t key[GOS
 {
     const struct certificate *certificate = members_certificate(node, key);
 
-    return certificate == NULL ? NULL : certificate->name;
+    return certificate == nullptr ? nullptr : certificate->name;
 }
 
 /* A node writes copies in a later epoch, or under a new key that has the name of a cut one. */
@@ -92,10 +90,11 @@ static bool may_have_copies(struct gossip *gossip, const struct author *author)
 {
     const char *name = name_of(gossip->node, author->stored.key);
 
-    for (const struct author *cut = gossip->node->authors.cut; cut != NULL; cut = cut->next_cut) {
+    for (const struct author *cut = gossip->node->authors.cut; cut != nullptr;
+         cut = cut->next_cut) {
         const char *other = name_of(gossip->node, cut->stored.key);
 
-        if (cut != author && (name == NULL || other == NULL || strcmp(name, other) == 0))
+        if (cut != author && (name == nullptr || other == nullptr || strcmp(name, other) == 0))
             return true;
     }
     return !first_epoch_is(gossip->node, author->stored.number);
@@ -196,7 +195,7 @@ int prefix_seek_skip(struct gossip_reader *reader, const char *prefix, uint64_t 
     if (seek->stage != SEEK_NONE && reader->after >= seek->horizon)
         prefix_seek_clear(seek);
     if (seek->stage == SEEK_NONE && cost > reader->gossip->index_every / 4 &&
-        reader->gossip->node->keys != NULL)
+        reader->gossip->node->keys != nullptr)
         begin(reader, cost);
     if (seek->stage == SEEK_NONE || seek->stage == SEEK_GIVEN_UP)
         return SKIPPED_ALL;

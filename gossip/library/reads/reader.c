@@ -38,7 +38,8 @@ static const uint8_t *key_of_original(const struct gossip_node *node, uint32_t a
         return key;
     former = members_certificate(node, origin);
     own = members_certificate(node, key);
-    return former != NULL && own != NULL && strcmp(former->name, own->name) == 0 ? origin : key;
+    return former != nullptr && own != nullptr && strcmp(former->name, own->name) == 0 ? origin
+                                                                                       : key;
 }
 
 /* Computes the id by which readers recognise a repeated event. It hashes the author's key, so that
@@ -74,7 +75,7 @@ static void write_id(const struct gossip *gossip, const struct gossip_event_reco
 
 int event_notes_read(struct gossip *gossip, struct gossip_dot dot, struct event_notes *ret_notes)
 {
-    struct event_copy other = {0};
+    struct event_copy other = {};
     const struct event_copy *copy;
     struct frame frame;
     int error = event_frame_read(gossip, dot, &other, &copy, &frame);
@@ -92,9 +93,9 @@ int event_notes_read(struct gossip *gossip, struct gossip_dot dot, struct event_
 int reader_create(struct gossip *gossip, struct gossip_reader **ret_reader)
 {
     int error = node_keeps_events(gossip->node) ? check_readable(gossip) : GOSSIP_ERR_OBSERVER;
-    struct gossip_reader *reader = error < 0 ? NULL : malloc(sizeof(*reader));
+    struct gossip_reader *reader = error < 0 ? nullptr : malloc(sizeof(*reader));
 
-    if (reader == NULL)
+    if (reader == nullptr)
         return error < 0 ? error : GOSSIP_ERR_NOMEM;
     *reader = (struct gossip_reader){.gossip = gossip, .next = gossip->readers};
     gossip->readers = reader;
@@ -104,9 +105,9 @@ int reader_create(struct gossip *gossip, struct gossip_reader **ret_reader)
 
 void gossip_reader_close(struct gossip_reader *reader)
 {
-    if (reader == NULL)
+    if (reader == nullptr)
         return;
-    if (reader->gossip != NULL) {
+    if (reader->gossip != nullptr) {
         struct gossip_reader **link = &reader->gossip->readers;
 
         while (*link != reader)
@@ -123,11 +124,8 @@ void gossip_reader_close(struct gossip_reader *reader)
     free(reader);
 }
 
-static void ignore_misfit(void *context, enum misfit misfit, struct gossip_dot dot)
+static void ignore_misfit(void *, enum misfit, struct gossip_dot)
 {
-    (void)context;
-    (void)misfit;
-    (void)dot;
 }
 
 struct resuming {
@@ -143,7 +141,7 @@ static void drop_claim(struct gossip_reader *reader, uint32_t author)
     const struct token_entry *claim =
         token_find(&reader->claimed, reader->gossip->node->authors.items[author]->stored.id);
 
-    if (claim != NULL)
+    if (claim != nullptr)
         reader->claimed.entries[claim - reader->claimed.entries].seq = 0;
 }
 
@@ -160,14 +158,14 @@ int reader_resume(struct gossip_reader *reader, struct token *cursor, misfit_rep
                   void *context)
 {
     reader->claimed = *cursor;
-    *cursor = (struct token){0};
+    *cursor = (struct token){};
     return cursor_resume(&reader->cursor, reader->gossip, &reader->claimed, note_misfit,
                          &(struct resuming){reader, report, context});
 }
 
 int reader_find_start(struct gossip_reader *reader)
 {
-    struct cursor start = {0};
+    struct cursor start = {};
     int error = cursor_reserve(&reader->cursor, reader->gossip);
 
     /* Work on a copy, because cursor_find_start() skips pruned events. The reader itself may skip
@@ -177,7 +175,7 @@ int reader_find_start(struct gossip_reader *reader)
     if (error >= 0 && start.count > 0)
         memcpy(start.passed, reader->cursor.passed, start.count * sizeof(*start.passed));
     if (error >= 0)
-        error = cursor_find_start(&start, reader->gossip, ignore_misfit, NULL, &reader->after);
+        error = cursor_find_start(&start, reader->gossip, ignore_misfit, nullptr, &reader->after);
     cursor_clear(&start);
     reader->floor = UINT64_MAX;
     return error;
@@ -189,10 +187,10 @@ static int reserve(struct gossip_reader *reader)
     size_t count = gossip_author_count(reader->gossip);
     char *buffer;
 
-    if (reader->text != NULL && count <= reader->cursor_authors)
+    if (reader->text != nullptr && count <= reader->cursor_authors)
         return GOSSIP_OK;
     buffer = realloc(reader->text, cursor_text_capacity(&reader->cursor, count));
-    if (buffer == NULL)
+    if (buffer == nullptr)
         return GOSSIP_ERR_NOMEM;
     reader->text = buffer;
     reader->cursor_authors = count;
@@ -201,17 +199,18 @@ static int reserve(struct gossip_reader *reader)
 
 int gossip_reader_open(struct gossip *gossip, const char *after, struct gossip_reader **ret_reader)
 {
-    struct gossip_reader *reader = NULL;
-    struct token cursor = {0};
+    struct gossip_reader *reader = nullptr;
+    struct token cursor = {};
     int error = reader_create(gossip, &reader);
 
-    if (error >= 0 && after != NULL && strcmp(after, "now") == 0) {
+    if (error >= 0 && after != nullptr && strcmp(after, "now") == 0) {
         error = cursor_pass_until(&reader->cursor, gossip, gossip->node->delivery);
         reader->awaits_now = host_admit(gossip, GOSSIP_USE_ACT) < 0;
-    } else if (error >= 0 && after != NULL) {
-        error = token_decode(TOKEN_CURSOR, gossip->node->identity->cluster, after, &cursor, NULL);
+    } else if (error >= 0 && after != nullptr) {
+        error =
+            token_decode(TOKEN_CURSOR, gossip->node->identity->cluster, after, &cursor, nullptr);
         if (error >= 0)
-            error = reader_resume(reader, &cursor, ignore_misfit, NULL);
+            error = reader_resume(reader, &cursor, ignore_misfit, nullptr);
     }
     if (error >= 0)
         error = reader_find_start(reader);
@@ -246,12 +245,12 @@ static uint64_t count_lost(const struct gossip_reader *reader)
         const struct token_entry *passed = &reader->cursor.passed[i];
         /* If only the cursor says that the reader has come this far, check its hash against the
          * floor first. */
-        bool is_claimed = claim != NULL && claim->seq == passed->seq &&
+        bool is_claimed = claim != nullptr && claim->seq == passed->seq &&
                           memcmp(claim->head, passed->head, TOKEN_HEAD_SIZE) == 0;
         uint64_t seq = is_claimed ? 0 : passed->seq;
 
-        if (claim != NULL && claim->seq > seq &&
-            (claim->seq != floor.seq || authors->items[i]->base == NULL ||
+        if (claim != nullptr && claim->seq > seq &&
+            (claim->seq != floor.seq || authors->items[i]->base == nullptr ||
              memcmp(claim->head, floor.head, TOKEN_HEAD_SIZE) == 0 || /* It may lie behind a cut. */
              token_entry_fits(claim, authors->items[i]->base->chain.hash)))
             seq = claim->seq;
@@ -273,7 +272,7 @@ int reader_check(struct gossip_reader *reader)
     if (count_lost(reader) > 0)
         return GOSSIP_ERR_PRUNED;
     reader->floor = version;
-    return cursor_pass_floor(&reader->cursor, reader->gossip, ignore_misfit, NULL);
+    return cursor_pass_floor(&reader->cursor, reader->gossip, ignore_misfit, nullptr);
 }
 
 bool reader_is_at_lost_write(const struct gossip_reader *reader)
@@ -306,7 +305,7 @@ int gossip_reader_accept_loss(struct gossip_reader *reader)
         return error;
     reader->is_at_lost_write = false;
     lost = count_lost(reader);
-    error = cursor_pass_floor(&reader->cursor, reader->gossip, ignore_misfit, NULL);
+    error = cursor_pass_floor(&reader->cursor, reader->gossip, ignore_misfit, nullptr);
     return error < 0 ? error : lost < INT_MAX ? (int)lost : INT_MAX;
 }
 
@@ -321,7 +320,7 @@ uint64_t readers_first_needed(const struct gossip *gossip)
 {
     uint64_t first = UINT64_MAX;
 
-    for (const struct gossip_reader *reader = gossip->readers; reader != NULL;
+    for (const struct gossip_reader *reader = gossip->readers; reader != nullptr;
          reader = reader->next) {
         if (reader->keep_ms > handle_now_ms(gossip) && reader->keep_from < first)
             first = reader->keep_from;
@@ -333,7 +332,7 @@ uint64_t readers_first_needed(const struct gossip *gossip)
 
 static struct frame frame_of(const struct gossip_reader *reader)
 {
-    struct frame frame = {0};
+    struct frame frame = {};
 
     frame_read(reader->copy.record.body, reader->copy.record.body_size, &frame);
     return frame;
@@ -351,7 +350,7 @@ int reader_clock(const struct gossip_reader *reader, struct gossip_vclock *clock
 static int count_values(struct gossip_node *node, const char *key,
                         const struct gossip_vclock *clock)
 {
-    struct siblings siblings = {0};
+    struct siblings siblings = {};
     int count = siblings_find(node, key, clock, &siblings);
 
     for (size_t i = 0; i < siblings.count; i++)
@@ -365,7 +364,7 @@ static int count_values(struct gossip_node *node, const char *key,
 static int judge_expiry(struct gossip_reader *reader, struct gossip_dot dot)
 {
     struct gossip_node *node = reader->gossip->node;
-    struct gossip_vclock clock = {0};
+    struct gossip_vclock clock = {};
     int result = key_index_prepare(node);
     int before = 0;
 
@@ -418,8 +417,8 @@ int reader_step(struct gossip_reader *reader, struct gossip_event *ret_event)
     reader->is_at_lost_write = found > 0;
     if (found != 0)
         return found < 0 ? found : GOSSIP_ERR_PRUNED;
-    if (reader->notes.ttl_ms > 0 && ret_event->data == NULL && reader->notes.key[0] != '\0' &&
-        !reader->is_of_view && gossip->node->keys != NULL &&
+    if (reader->notes.ttl_ms > 0 && ret_event->data == nullptr && reader->notes.key[0] != '\0' &&
+        !reader->is_of_view && gossip->node->keys != nullptr &&
         (found = judge_expiry(reader, ret_event->dot)) < 0)
         return found;
     reader->after = ret_event->delivery;
@@ -450,7 +449,7 @@ void reader_identify(struct gossip_reader *reader)
 static int find_now(struct gossip_reader *reader)
 {
     struct gossip *gossip = reader->gossip;
-    struct cursor now = {0};
+    struct cursor now = {};
     int error = gossip_values_ready(gossip, GOSSIP_USE_ACT, 0);
 
     if (error >= 0)
@@ -471,7 +470,7 @@ static int find_now(struct gossip_reader *reader)
 
 int gossip_reader_next(struct gossip_reader *reader, struct gossip_event *ret_event)
 {
-    struct gossip_event event = {0};
+    struct gossip_event event = {};
     int found = reserve(reader);
 
     if (found >= 0 && reader->awaits_now && (found = find_now(reader)) < 0)
@@ -484,7 +483,7 @@ int gossip_reader_next(struct gossip_reader *reader, struct gossip_event *ret_ev
             continue;
         reader_identify(reader);
         reader->shown = event.delivery;
-        if (ret_event != NULL)
+        if (ret_event != nullptr)
             *ret_event = event;
         break;
     }
@@ -498,7 +497,7 @@ const char *gossip_reader_id(const struct gossip_reader *reader)
 
 const char *gossip_reader_key(const struct gossip_reader *reader)
 {
-    return reader->notes.key[0] == '\0' ? NULL : reader->notes.key;
+    return reader->notes.key[0] == '\0' ? nullptr : reader->notes.key;
 }
 
 const char *gossip_reader_cursor(struct gossip_reader *reader)
@@ -518,10 +517,10 @@ int token_of_clock(struct gossip *gossip, size_t long_max, char **ret_token)
 {
     const struct gossip_vclock *clock = gossip_clock(gossip);
     struct token_entry *entries = calloc(clock->count + 1, sizeof(*entries));
-    int error = entries == NULL ? GOSSIP_ERR_NOMEM : check_readable(gossip);
-    char *token = error < 0 ? NULL : malloc(token_room(clock->count));
+    int error = entries == nullptr ? GOSSIP_ERR_NOMEM : check_readable(gossip);
+    char *token = error < 0 ? nullptr : malloc(token_room(clock->count));
 
-    for (size_t i = 0; token != NULL && i < clock->count; i++) {
+    for (size_t i = 0; token != nullptr && i < clock->count; i++) {
         const struct author *author = gossip->node->authors.items[clock->authors[i]];
 
         entries[i].seq = clock->counters[i];
@@ -531,10 +530,10 @@ int token_of_clock(struct gossip *gossip, size_t long_max, char **ret_token)
         if (node_keeps_events(gossip->node) && entries[i].seq >= author->stored.floor)
             memcpy(entries[i].head, author_head(author), TOKEN_HEAD_SIZE);
     }
-    if (token != NULL)
+    if (token != nullptr)
         short_token_write(gossip->node, entries, clock->count, long_max, token);
     free(entries);
-    if (token == NULL)
+    if (token == nullptr)
         return error < 0 ? error : GOSSIP_ERR_NOMEM;
     *ret_token = token;
     return GOSSIP_OK;
@@ -557,18 +556,18 @@ int token_is_covered(const struct gossip *gossip, const struct token *token)
     for (uint32_t i = 0; gossip_author(gossip, i, &author) == GOSSIP_OK; i++) {
         const struct token_entry *entry = token_find(token, author.id);
 
-        count += entry != NULL && author_covers(&author, entry->seq);
+        count += entry != nullptr && author_covers(&author, entry->seq);
     }
     return count == token->count;
 }
 
 int gossip_has(struct gossip *gossip, const char *text)
 {
-    struct token token = {0};
-    int result = text == NULL ? GOSSIP_ERR_INVALID : check_readable(gossip);
+    struct token token = {};
+    int result = text == nullptr ? GOSSIP_ERR_INVALID : check_readable(gossip);
 
     if (result >= 0)
-        result = token_decode(TOKEN_CURSOR, gossip->node->identity->cluster, text, &token, NULL);
+        result = token_decode(TOKEN_CURSOR, gossip->node->identity->cluster, text, &token, nullptr);
     if (result >= 0)
         result = token_is_covered(gossip, &token);
     token_clear(&token);

@@ -26,7 +26,7 @@ struct undo {
 
 void undo_close(struct undo *undo)
 {
-    if (undo == NULL)
+    if (undo == nullptr)
         return;
     undo_forks_close(undo->forks);
     gossip_values_close(undo->now);
@@ -69,7 +69,7 @@ int undo_open(struct gossip *gossip, struct undo_range range, const char *prefix
     int result;
 
     assert(range.first > 0 && range.first <= range.last && strlen(prefix) <= GOSSIP_VALUE_KEY_MAX);
-    if (undo == NULL)
+    if (undo == nullptr)
         return GOSSIP_ERR_NOMEM;
     *undo = (struct undo){
         .gossip = gossip, .range = range, .next = range.first, .revision = values_revision(gossip)};
@@ -114,7 +114,7 @@ static int read_present(struct undo *undo, struct present *present)
         present->count = value.count;
         if (is_in_range(undo, value.dot))
             present->has_range = true;
-        else if (value.data != NULL)
+        else if (value.data != nullptr)
             present->has_outside = true;
         else
             present->deletion = value.dot;
@@ -132,14 +132,14 @@ static int find_same(struct undo *undo, const struct present *present, struct go
 
     if (found < 0)
         return found;
-    if (wrong.data == NULL) {
-        *ret_dot = present->count == 0 ? present->deletion : (struct gossip_dot){0};
+    if (wrong.data == nullptr) {
+        *ret_dot = present->count == 0 ? present->deletion : (struct gossip_dot){};
         return GOSSIP_OK;
     }
     values_rewind(undo->now);
     while ((found = gossip_values_next(undo->now, &value)) > 0) {
-        if (value.data != NULL && !is_in_range(undo, value.dot) && value.data_size == wrong.size &&
-            memcmp(value.data, wrong.data, wrong.size) == 0) {
+        if (value.data != nullptr && !is_in_range(undo, value.dot) &&
+            value.data_size == wrong.size && memcmp(value.data, wrong.data, wrong.size) == 0) {
             *ret_dot = value.dot;
             break;
         }
@@ -203,8 +203,8 @@ static int read_past(struct undo *undo)
 {
     struct gossip_node *node = undo->gossip->node;
     const struct gossip_vclock *context;
-    struct gossip_vclock clock = {0};
-    struct gossip_vclock past = {0};
+    struct gossip_vclock clock = {};
+    struct gossip_vclock past = {};
     int result = context_of(&node->contexts, undo->range.author, undo->next, &context);
     int has_concurrent = 0;
 
@@ -234,7 +234,7 @@ static int next_now(struct undo *undo, struct gossip_value *ret_value)
 
     do
         found = gossip_values_next(undo->now, ret_value);
-    while (found > 0 && ret_value->data == NULL);
+    while (found > 0 && ret_value->data == nullptr);
     return found;
 }
 
@@ -289,7 +289,7 @@ static bool is_own_total(const struct undo *undo)
  * out too, and so would be wrong while a write of the range is still present. */
 static int judge(struct undo *undo, bool is_written_later, struct undo_step *step)
 {
-    struct present present = {0};
+    struct present present = {};
     int result = undo->is_lowered ? values_read_as_of(undo->old, &undo->before) : GOSSIP_OK;
 
     undo->is_lowered = result < 0;
@@ -355,7 +355,7 @@ static int look_at_next(struct undo *undo, struct undo_step *step)
 int undo_next(struct undo *undo, struct undo_step *ret_step)
 {
     struct gossip_node *node = undo->gossip->node;
-    struct undo_step step = {0};
+    struct undo_step step = {};
     int result = check_readable(undo->gossip);
 
     if (result >= 0)

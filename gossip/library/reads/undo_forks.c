@@ -8,7 +8,7 @@
 #include "gossip/base/least.h"
 #include "gossip/history/issued.h"
 
-enum { READ_AT_ONCE = 8 };
+constexpr int READ_AT_ONCE = 8;
 
 /* A put or delete behind a cut. Its key is only a hash, so two keys may be refused for one. */
 struct cut_write {
@@ -38,7 +38,7 @@ struct undo_forks {
 
 void undo_forks_close(struct undo_forks *forks)
 {
-    if (forks == NULL)
+    if (forks == nullptr)
         return;
     gossip_vclock_clear(&forks->seen);
     free(forks->unread);
@@ -58,7 +58,7 @@ static int add_author(struct undo_forks *forks, uint32_t number, const struct au
     struct unread *unread = array_reserve(forks->unread, &forks->unread_capacity,
                                           forks->unread_count + 1, sizeof(*unread));
 
-    if (unread == NULL)
+    if (unread == nullptr)
         return GOSSIP_ERR_NOMEM;
     forks->unread = unread;
     unread[forks->unread_count++] =
@@ -72,7 +72,7 @@ static int add_author(struct undo_forks *forks, uint32_t number, const struct au
 static int add_owner(struct gossip_node *node, struct undo_forks *forks,
                      const struct author *forked)
 {
-    struct issued kept = {0};
+    struct issued kept = {};
     int error;
 
     for (size_t i = 0; i < forks->unread_count; i++) {
@@ -115,16 +115,16 @@ int undo_forks_open(struct gossip_node *node, struct undo_range range,
                     struct undo_forks **ret_forks)
 {
     struct undo_forks *forks = calloc(1, sizeof(*forks));
-    struct gossip_vclock reached = {0};
-    int result = forks == NULL ? GOSSIP_ERR_NOMEM
-                               : copy_context(node, range.author, range.first, &forks->seen);
+    struct gossip_vclock reached = {};
+    int result = forks == nullptr ? GOSSIP_ERR_NOMEM
+                                  : copy_context(node, range.author, range.first, &forks->seen);
 
     if (result >= 0)
         result = copy_context(node, range.author, range.last, &reached);
     for (size_t i = 0; i < reached.count && result == UNDO_POSSIBLE; i++) {
         const struct author *author = node->authors.items[reached.authors[i]];
 
-        if (author->proof == NULL || !author_is_contested(author, reached.counters[i]))
+        if (author->proof == nullptr || !author_is_contested(author, reached.counters[i]))
             continue;
         if (range.author != node->self || may_lack_branch(node, author, reached.counters[i]))
             result = UNDO_FORKED;
@@ -148,7 +148,7 @@ static int note_cut(struct undo_forks *forks, const struct frame *frame, const u
     if (!key_field_find(frame, &key, &size))
         return GOSSIP_OK;
     writes = array_reserve(forks->writes, &forks->capacity, forks->count + 1, sizeof(*writes));
-    if (writes == NULL)
+    if (writes == nullptr)
         return GOSSIP_ERR_NOMEM;
     forks->writes = writes;
     writes[forks->count].key = gossip_table_hash(key, size);
@@ -203,7 +203,7 @@ static void drop_copied(struct undo_forks *forks)
         qsort(forks->copied.data, copies, LISTED_HASH_SIZE, by_hash);
     for (size_t i = 0; i < forks->count; i++) {
         if (copies == 0 || bsearch(forks->writes[i].original, forks->copied.data, copies,
-                                   LISTED_HASH_SIZE, by_hash) == NULL)
+                                   LISTED_HASH_SIZE, by_hash) == nullptr)
             forks->writes[left++] = forks->writes[i];
     }
     forks->count = left;
@@ -242,5 +242,5 @@ bool undo_forks_hide(const struct undo_forks *forks, const char *key)
     const struct cut_write sought = {.key = gossip_table_hash(key, strlen(key))};
 
     return forks->hides_all || (forks->count > 0 && bsearch(&sought, forks->writes, forks->count,
-                                                            sizeof(sought), by_key) != NULL);
+                                                            sizeof(sought), by_key) != nullptr);
 }

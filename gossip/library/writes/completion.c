@@ -18,8 +18,8 @@ int completion_publish(struct gossip *gossip, const struct gossip_publication *p
                        uint64_t *ret_ticket, struct completion **ret_completion)
 {
     struct completion *completion = calloc(1, sizeof(*completion));
-    int error = completion == NULL ? GOSSIP_ERR_NOMEM
-                                   : gossip_publish_with(gossip, publication, ret_ticket);
+    int error = completion == nullptr ? GOSSIP_ERR_NOMEM
+                                      : gossip_publish_with(gossip, publication, ret_ticket);
 
     if (error < 0) {
         free(completion);
@@ -45,7 +45,7 @@ struct gossip_result completion_decide(struct completion *completion, int error)
 
 void completion_release(struct completion *completion)
 {
-    if (completion != NULL && --completion->owners == 0)
+    if (completion != nullptr && --completion->owners == 0)
         free(completion);
 }
 
@@ -53,13 +53,13 @@ bool completion_begin(struct completion *completion)
 {
     int state = WAITING;
 
-    return completion == NULL ||
+    return completion == nullptr ||
            atomic_compare_exchange_strong(&completion->state, &state, BEGUN) || state == BEGUN;
 }
 
 void completion_note(struct completion *completion, const struct gossip_result *result, int error)
 {
-    if (completion == NULL)
+    if (completion == nullptr)
         return;
     if (completion->state != KNOWN)
         completion->result = *result;

@@ -12,7 +12,7 @@
 
 static bool acts_on_values(const struct publication *publication)
 {
-    return publication->terms != NULL && publication->terms->acts_on_values &&
+    return publication->terms != nullptr && publication->terms->acts_on_values &&
            !publication->follows_leaving;
 }
 
@@ -55,8 +55,8 @@ static bool may_get_values(const struct gossip *gossip)
 {
     const struct gossip_node *node = gossip->node;
 
-    return !readiness_has_values(node) && gossip->options.transport != NULL &&
-           node->standing.end == NULL && !node->has_left;
+    return !readiness_has_values(node) && gossip->options.transport != nullptr &&
+           node->standing.end == nullptr && !node->has_left;
 }
 
 bool conditions_hold_back(const struct gossip *gossip, const struct publication *publication)
@@ -78,7 +78,7 @@ static void note_progress(struct gossip *gossip)
 
 /* Two things keep writes in order: a common client, and within the program a common key. */
 enum bond { BOND_CLIENT, BOND_KEY, BONDS };
-enum { FEW_SLOTS = 64 };
+constexpr int FEW_SLOTS = 64;
 
 /* A hash set of clients and keys, in which the first write of each stands for it. Without memory it
  * has only few slots, and is slower. */
@@ -94,9 +94,9 @@ struct bonds {
 static void bonds_begin(struct bonds *bonds, size_t count)
 {
     *bonds = (struct bonds){
-        .slots = count > FEW_SLOTS ? calloc(BONDS * count, sizeof(struct publication *)) : NULL,
+        .slots = count > FEW_SLOTS ? calloc(BONDS * count, sizeof(struct publication *)) : nullptr,
         .slot_count = count};
-    if (bonds->slots == NULL) {
+    if (bonds->slots == nullptr) {
         bonds->slots = bonds->few;
         bonds->slot_count = FEW_SLOTS;
     }
@@ -112,15 +112,15 @@ static bool has_bond(const struct publication *publication, enum bond bond)
 {
     if (bond == BOND_CLIENT)
         return publication->requester != REQUESTER_TTL;
-    return publication->requester == REQUESTER_PROGRAM && publication->terms != NULL &&
+    return publication->requester == REQUESTER_PROGRAM && publication->terms != nullptr &&
            publication->terms->key[0] != '\0';
 }
 
 static struct publication **slot_of(const struct bonds *bonds,
                                     const struct publication *publication, enum bond bond)
 {
-    const char *key = bond == BOND_KEY ? publication->terms->key : NULL;
-    uint64_t hash = key != NULL ? gossip_table_hash(key, strlen(key)) : publication->client;
+    const char *key = bond == BOND_KEY ? publication->terms->key : nullptr;
+    uint64_t hash = key != nullptr ? gossip_table_hash(key, strlen(key)) : publication->client;
 
     return &bonds->slots[bond * bonds->slot_count + hash % bonds->slot_count];
 }
@@ -136,7 +136,7 @@ static bool is_bound(const struct bonds *bonds, const struct publication *public
 {
     if (!has_bond(publication, bond))
         return false;
-    for (const struct publication *at = *slot_of(bonds, publication, bond); at != NULL;
+    for (const struct publication *at = *slot_of(bonds, publication, bond); at != nullptr;
          at = at->same_slot[bond]) {
         if (bond == BOND_KEY ? strcmp(at->terms->key, publication->terms->key) == 0
                              : has_same_client(at, publication))
@@ -183,11 +183,11 @@ static bool is_repeat(struct gossip *gossip, const struct publication *publicati
 static void refuse_overdue(struct gossip *gossip)
 {
     bool is_starting = !gossip_node_may_publish(gossip->node);
-    struct publication *before = NULL;
+    struct publication *before = nullptr;
     struct bonds earlier;
 
     bonds_begin(&earlier, gossip->waiting);
-    for (struct publication *at = gossip->first, *next; at != NULL; at = next) {
+    for (struct publication *at = gossip->first, *next; at != nullptr; at = next) {
         bool is_limited = acts_on_values(at) && at->due_ms != UINT64_MAX && !at->is_repeat &&
                           !is_bound(&earlier, at, BOND_CLIENT) &&
                           (is_starting || must_follow(&earlier, at));
@@ -210,13 +210,13 @@ static void refuse_overdue(struct gossip *gossip)
 /* Returns whether any write waits. */
 static bool move_waiting_back(struct gossip *gossip)
 {
-    struct publication *held = NULL;
+    struct publication *held = nullptr;
     struct publication **held_end = &held;
     struct publication **front_end = &gossip->first;
     struct bonds waiting;
 
     bonds_begin(&waiting, gossip->waiting);
-    for (struct publication *at = gossip->first; at != NULL; at = at->next) {
+    for (struct publication *at = gossip->first; at != nullptr; at = at->next) {
         uint64_t until_ms = wait_end_ms(gossip, at, gossip->conditions.judged_ms);
 
         if (gossip->node->now_ms < until_ms) {
@@ -231,10 +231,10 @@ static bool move_waiting_back(struct gossip *gossip)
         held_end = &at->next;
     }
     bonds_end(&waiting);
-    *held_end = NULL;
+    *held_end = nullptr;
     *front_end = held;
     gossip->next = gossip->first;
-    return held != NULL;
+    return held != nullptr;
 }
 
 /* Whether the last sort still holds. Most turns of a node that catches up change nothing here. */
@@ -255,7 +255,7 @@ void conditions_sort(struct gossip *gossip)
     struct conditions *conditions = &gossip->conditions;
     bool was_sorted;
 
-    if (gossip->first == NULL || !may_get_values(gossip)) {
+    if (gossip->first == nullptr || !may_get_values(gossip)) {
         conditions->ticket = 0;
         return;
     }
@@ -276,13 +276,13 @@ void conditions_sort(struct gossip *gossip)
 
 bool conditions_withdraw(struct gossip *gossip, uint64_t ticket, size_t count)
 {
-    struct publication *before = NULL;
+    struct publication *before = nullptr;
     bool has_withdrawn = false;
     size_t left = count;
 
     if (check_readable(gossip) < 0 || gossip->first != gossip->next || !may_get_values(gossip))
         return false;
-    for (struct publication *at = gossip->first, *next; at != NULL && left > 0; at = next) {
+    for (struct publication *at = gossip->first, *next; at != nullptr && left > 0; at = next) {
         bool is_meant = at->result.ticket - ticket < count;
 
         next = at->next;
@@ -305,7 +305,7 @@ bool gossip_withdraw(struct gossip *gossip, uint64_t ticket)
 
 uint64_t conditions_deadline_ms(const struct gossip *gossip)
 {
-    if (gossip->next == NULL || !may_get_values(gossip))
+    if (gossip->next == nullptr || !may_get_values(gossip))
         return UINT64_MAX;
     return is_sorted(gossip) ? gossip->conditions.due_ms : 0;
 }

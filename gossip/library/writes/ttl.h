@@ -9,7 +9,7 @@
 
 #include "gossip/values/kept.h"
 
-enum { TTL_KEY_SIZE = 8 + 4 + 8 }; /* An entry's key is a running time, an author and a seq. */
+constexpr int TTL_KEY_SIZE = 8 + 4 + 8; /* An entry's key is a running time, an author and a seq. */
 
 /* All zero at the start. */
 struct ttl {

@@ -7,14 +7,14 @@
 
 /* The limit for each share (the program, or one socket). It bounds the work, since each run looks
  * at all that wait. */
-enum { UNCONFIRMED_MAX = 16384 };
+constexpr int UNCONFIRMED_MAX = 16384;
 
 static void append(struct unconfirmed *list, struct publication *publication)
 {
-    if (list->first == NULL || publication->due_ms < list->due_ms)
+    if (list->first == nullptr || publication->due_ms < list->due_ms)
         list->due_ms = publication->due_ms;
-    publication->next = NULL;
-    *(list->first == NULL ? &list->first : &list->last->next) = publication;
+    publication->next = nullptr;
+    *(list->first == nullptr ? &list->first : &list->last->next) = publication;
     list->last = publication;
 }
 
@@ -23,7 +23,7 @@ void unconfirmed_add(struct gossip *gossip, struct publication *publication)
     /* Free the payload, which is saved by now. */
     struct publication *smaller = realloc(publication, sizeof(*publication));
 
-    if (smaller != NULL)
+    if (smaller != nullptr)
         publication = smaller;
     publication->due_ms = handle_now_ms(gossip) + publication->timeout_ms;
     append(&gossip->unconfirmed, publication);
@@ -39,7 +39,7 @@ void unconfirmed_abandon(struct gossip *gossip, uint64_t ticket, size_t count)
     struct publication *const lists[] = {gossip->first, gossip->unconfirmed.first};
 
     for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++)
-        for (struct publication *at = lists[i]; at != NULL; at = at->next)
+        for (struct publication *at = lists[i]; at != nullptr; at = at->next)
             if (at->result.ticket - ticket < count)
                 at->timeout_ms = at->due_ms = 0;
     gossip->unconfirmed.due_ms = gossip->conditions.due_ms = 0;
@@ -48,10 +48,10 @@ void unconfirmed_abandon(struct gossip *gossip, uint64_t ticket, size_t count)
 void unconfirmed_settle(struct gossip *gossip, bool gives_up)
 {
     struct publication *next = gossip->unconfirmed.first;
-    uint64_t now_ms = next == NULL ? 0 : handle_now_ms(gossip);
+    uint64_t now_ms = next == nullptr ? 0 : handle_now_ms(gossip);
 
-    gossip->unconfirmed.first = NULL;
-    while (next != NULL) {
+    gossip->unconfirmed.first = nullptr;
+    while (next != nullptr) {
         struct publication *publication = next;
         int count = host_await_receipts(gossip, publication->result.dot, false);
         bool is_confirmed = count > 0 && (uint64_t)count >= publication->received_by;
@@ -68,5 +68,5 @@ void unconfirmed_settle(struct gossip *gossip, bool gives_up)
 
 uint64_t unconfirmed_deadline_ms(const struct gossip *gossip)
 {
-    return gossip->unconfirmed.first == NULL ? UINT64_MAX : gossip->unconfirmed.due_ms;
+    return gossip->unconfirmed.first == nullptr ? UINT64_MAX : gossip->unconfirmed.due_ms;
 }

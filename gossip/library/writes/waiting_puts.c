@@ -9,7 +9,7 @@
 
 static bool is_plain_put(const struct publish_terms *terms)
 {
-    return terms != NULL && terms->key[0] != '\0' && !terms->deletes && !terms->has_seen &&
+    return terms != nullptr && terms->key[0] != '\0' && !terms->deletes && !terms->has_seen &&
            !terms->has_context && !terms->is_conditional && !terms->adds;
 }
 
@@ -19,11 +19,11 @@ int waiting_puts_note(struct gossip *gossip, struct publication *publication)
     struct held_when_asked *held = gossip->last_held;
     size_t size = 0;
 
-    if (!is_plain_put(publication->terms) || publication->terms->held != NULL)
+    if (!is_plain_put(publication->terms) || publication->terms->held != nullptr)
         return 0;
-    if (held == NULL || seen_has_news(node, held)) {
+    if (held == nullptr || seen_has_news(node, held)) {
         held = malloc(sizeof(*held));
-        if (held == NULL)
+        if (held == nullptr)
             return GOSSIP_ERR_NOMEM;
         *held = (struct held_when_asked){1, node->delivery, node->floor.marks.taken};
         if (gossip_vclock_copy(&held->clock, &node->have) < 0) {
@@ -43,7 +43,7 @@ int waiting_puts_note_all(struct gossip *gossip)
 {
     if (gossip->noted_ticket == gossip->ticket)
         return GOSSIP_OK;
-    for (struct publication *at = gossip->next; at != NULL; at = at->next) {
+    for (struct publication *at = gossip->next; at != nullptr; at = at->next) {
         int result = waiting_puts_note(gossip, at);
 
         if (result < 0)
@@ -59,14 +59,14 @@ bool waiting_puts_need_index(struct gossip *gossip, const struct publication *pu
     const struct publish_terms *terms = publication->terms;
 
     /* The put itself meets any other error again, and reports it. */
-    return terms != NULL &&
-           (terms->adds || (terms->held != NULL && seen_has_news(node, terms->held))) &&
+    return terms != nullptr &&
+           (terms->adds || (terms->held != nullptr && seen_has_news(node, terms->held))) &&
            key_index_prepare(node) == GOSSIP_ERR_INDEXING && indexing_has_work(gossip);
 }
 
 void waiting_puts_release(struct held_when_asked *held)
 {
-    if (held == NULL || --held->users > 0)
+    if (held == nullptr || --held->users > 0)
         return;
     gossip_vclock_clear(&held->clock);
     free(held);

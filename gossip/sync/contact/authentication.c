@@ -17,7 +17,8 @@
 #include "gossip/sync/fetch/records_first.h"
 #include "gossip/sync/send/spread.h"
 
-enum { TOLD_SIZE = RENEWAL_SIZE + 1 + GOSSIP_CLUSTER_SECRET_SIZE, ASK_PAUSE_MAX_MS = 120000 };
+constexpr int TOLD_SIZE = RENEWAL_SIZE + 1 + GOSSIP_CLUSTER_SECRET_SIZE;
+constexpr int ASK_PAUSE_MAX_MS = 120000;
 
 enum gossip_verdict authentication_open(struct gossip_node *node, enum datagram_kind kind,
                                         const struct gossip_datagram *datagram,
@@ -59,7 +60,7 @@ static const struct keyring_entry *newest_released(const struct gossip_node *nod
         if (entry->has_secret && !entry->is_withheld)
             return entry;
     }
-    return NULL;
+    return nullptr;
 }
 
 /* We withhold a new secret until we have the evictions that came before it (records_first.h).
@@ -68,7 +69,7 @@ bool authentication_is_current(const struct gossip_node *node, const struct keyr
 {
     const struct keyring_entry *newest = newest_released(node);
 
-    return newest == NULL || entry->renewal.generation >= newest->renewal.generation;
+    return newest == nullptr || entry->renewal.generation >= newest->renewal.generation;
 }
 
 /* A node that does not answer may know only an older secret, or that of a renewal that has raced
@@ -94,13 +95,13 @@ const struct keyring_entry *authentication_show(const struct gossip_node *node,
     const struct gossip_identity *identity = node->identity;
     const struct signed_record *record;
 
-    while (entry != NULL && !entry->has_certificate &&
+    while (entry != nullptr && !entry->has_certificate &&
            entry->renewal.generation > identity->renewal.generation)
         entry = keyring_parent(&node->keyring, entry);
-    if (entry != NULL && entry->has_certificate) {
+    if (entry != nullptr && entry->has_certificate) {
         record = records_find(&node->records, entry->certificate);
         message->certificate = (struct wire_bytes){record->bytes, record->size};
-        message->issuer = (struct wire_bytes){0};
+        message->issuer = (struct wire_bytes){};
         return entry;
     }
     message->certificate =
@@ -127,14 +128,14 @@ static bool is_outdated(const struct gossip_node *node, const struct certificate
         (certificate->has_issuer &&
          !certificate_read(node->crypto, message->issuer.data, message->issuer.size, &root)))
         return false;
-    return root.generation < current && records_find(&node->records, root.id) == NULL;
+    return root.generation < current && records_find(&node->records, root.id) == nullptr;
 }
 
 /* Whether a removed member has issued this certificate, and it is new to us. A removal leaves that
  * member's certificates valid, so without this check its key could admit new nodes for ever. */
 static bool is_by_removed(const struct gossip_node *node, const struct certificate *certificate)
 {
-    return certificate->has_issuer && records_find(&node->records, certificate->id) == NULL &&
+    return certificate->has_issuer && records_find(&node->records, certificate->id) == nullptr &&
            standing_is_named(node, certificate->issuer);
 }
 
@@ -149,7 +150,7 @@ static bool is_genuine(const struct gossip_node *node, const struct certificate 
         !certificate_read(node->crypto, message->issuer.data, message->issuer.size, &issuer))
         return false;
     return certificate_verify(node->crypto, &node->keyring, certificate,
-                              certificate->has_issuer ? &issuer : NULL);
+                              certificate->has_issuer ? &issuer : nullptr);
 }
 
 /* Refuses a stranger, and lists it in place of the one that was heard longest ago. */
@@ -205,7 +206,7 @@ authentication_admit(struct gossip_node *node, const struct keyring_entry *entry
             return refuse(node, certificate, message, address, ret_error);
         /* We also accept the greeting of an evicted member, so that we can tell it that it is
          * out. */
-        return is_current || takes_part(node, known) || node->peers.items[known]->end != NULL
+        return is_current || takes_part(node, known) || node->peers.items[known]->end != nullptr
                    ? GOSSIP_DATAGRAM_ACCEPTED
                    : GOSSIP_DATAGRAM_REFUSED;
     }
@@ -224,9 +225,9 @@ authentication_admit(struct gossip_node *node, const struct keyring_entry *entry
 static bool descends_from(const struct keyring *keyring, const struct keyring_entry *entry,
                           const struct keyring_entry *ancestor)
 {
-    while (entry != NULL && entry != ancestor)
+    while (entry != nullptr && entry != ancestor)
         entry = keyring_parent(keyring, entry);
-    return entry != NULL;
+    return entry != nullptr;
 }
 
 /* A peer knows the cluster key of entry. Finds the next renewal that leads it towards our newest
@@ -234,16 +235,16 @@ static bool descends_from(const struct keyring *keyring, const struct keyring_en
 static const struct keyring_entry *find_next(const struct gossip_node *node,
                                              const struct keyring_entry *entry)
 {
-    for (const struct keyring_entry *next = newest_released(node); next != NULL;) {
+    for (const struct keyring_entry *next = newest_released(node); next != nullptr;) {
         const struct keyring_entry *parent = keyring_parent(&node->keyring, next);
 
-        if (parent == NULL || !next->has_secret)
-            return NULL;
+        if (parent == nullptr || !next->has_secret)
+            return nullptr;
         if (descends_from(&node->keyring, entry, parent))
             return next;
         next = parent;
     }
-    return NULL;
+    return nullptr;
 }
 
 static const uint8_t no_secret[GOSSIP_CLUSTER_SECRET_SIZE];
@@ -269,8 +270,8 @@ int authentication_update(struct gossip_node *node, uint32_t peer,
 {
     const struct keyring_entry *next = find_next(node, entry);
 
-    return next == NULL || next->is_withheld ? GOSSIP_OK
-                                             : send_update(node, peer, next, address, nonce);
+    return next == nullptr || next->is_withheld ? GOSSIP_OK
+                                                : send_update(node, peer, next, address, nonce);
 }
 
 /* The hello of the evicted node does not show which renewals it has already. So we send a random
@@ -282,14 +283,14 @@ int authentication_update_former(struct gossip_node *node, uint32_t peer,
 {
     const struct keyring_entry *next = keyring_find(&node->keyring, &node->identity->renewal);
 
-    if (next == NULL || next->renewal.generation <= entry->renewal.generation ||
+    if (next == nullptr || next->renewal.generation <= entry->renewal.generation ||
         random_below(&node->random, 4) == 0)
         return 0;
     for (uint64_t i =
              random_below(&node->random, next->renewal.generation - entry->renewal.generation);
-         i > 0 && next != NULL; i--)
+         i > 0 && next != nullptr; i--)
         next = keyring_parent(&node->keyring, next);
-    if (next == NULL)
+    if (next == nullptr)
         return 0;
     return send_update(node, peer, next, address, nonce) < 0 ? GOSSIP_ERR_NOMEM : 1;
 }
@@ -301,7 +302,7 @@ static bool may_update(const struct gossip_node *node, const struct renewal *ren
                        const uint8_t *sender)
 {
     return renewal->generation > keyring_generation(&node->keyring) ||
-           keyring_find(&node->keyring, renewal) != NULL ||
+           keyring_find(&node->keyring, renewal) != nullptr ||
            takes_part(node, peers_find_key(&node->peers, sender));
 }
 
@@ -321,7 +322,7 @@ enum gossip_verdict authentication_receive_update(struct gossip_node *node,
         verdict =
             may_update(node, &renewal, header.sender)
                 ? renewals_take(node, &renewal,
-                                gossip_equal(secret, no_secret, sizeof(secret)) ? NULL : secret,
+                                gossip_equal(secret, no_secret, sizeof(secret)) ? nullptr : secret,
                                 ret_error)
                 : GOSSIP_DATAGRAM_REFUSED;
     gossip_wipe(key, sizeof(key));
@@ -404,7 +405,7 @@ enum gossip_verdict authentication_receive(struct gossip_node *node, uint32_t pe
         const uint8_t *bytes = read_bytes(&message, RENEWAL_SIZE);
         uint64_t has_secret = read_fixed(&message, 1);
         const uint8_t *secret =
-            has_secret ? read_bytes(&message, GOSSIP_CLUSTER_SECRET_SIZE) : NULL;
+            has_secret ? read_bytes(&message, GOSSIP_CLUSTER_SECRET_SIZE) : nullptr;
         const struct keyring_entry *entry;
         enum gossip_verdict taken;
         struct renewal renewal;
@@ -416,7 +417,7 @@ enum gossip_verdict authentication_receive(struct gossip_node *node, uint32_t pe
         if (*ret_error < 0 || taken == GOSSIP_DATAGRAM_FORGED)
             return taken;
         entry = keyring_find(&node->keyring, &renewal);
-        if (secret != NULL && entry != NULL && entry->is_withheld)
+        if (secret != nullptr && entry != nullptr && entry->is_withheld)
             records_first_note_secret(node, node->peers.items[peer], renewal.generation);
         if (taken != GOSSIP_DATAGRAM_DUPLICATE)
             verdict = taken;
@@ -436,13 +437,13 @@ int authentication_send_greeting(struct gossip_node *node, const struct keyring_
     message->boot_id = node->boot.id;
     authentication_show(node, entry, message);
     size = greeting_write(node->crypto, node->identity,
-                          receiver == NULL ? DATAGRAM_HELLO : DATAGRAM_WELCOME, message, receiver,
-                          data);
+                          receiver == nullptr ? DATAGRAM_HELLO : DATAGRAM_WELCOME, message,
+                          receiver, data);
     greeting_set_tag(node->crypto, entry->secret, data, size);
-    if (onlooker->note != NULL)
+    if (onlooker->note != nullptr)
         onlooker->note(onlooker->context,
                        &(struct activity){ACTIVITY_GREETING,
-                                          .outcome = receiver == NULL ? "hello" : "welcome",
+                                          .outcome = receiver == nullptr ? "hello" : "welcome",
                                           .address = *address});
     return batch_send(&node->batch, address, data, size);
 }

@@ -6,13 +6,11 @@
 #include "gossip/sync/contact/authentication.h"
 #include "gossip/sync/contact/dialer.h"
 
-enum {
-    /* A peer counts as on our network until two of its beacons in a row have not come. */
-    LOCAL_MS = 150000,
-    /* After two renewals have raced, neither side knows the other's secret. So one beacon in so
-     * many tries the older secrets in turn. */
-    OLDER_EVERY = 5,
-};
+/* A peer counts as on our network until two of its beacons in a row have not come. */
+constexpr int LOCAL_MS = 150000;
+/* After two renewals have raced, neither side knows the other's secret. So one beacon in so
+ * many tries the older secrets in turn. */
+constexpr int OLDER_EVERY = 5;
 
 bool beacons_make(struct gossip_node *node, const struct gossip_address *from, unsigned round,
                   uint8_t ret_data[BEACON_SIZE])
@@ -20,7 +18,7 @@ bool beacons_make(struct gossip_node *node, const struct gossip_address *from, u
     unsigned tries = round % OLDER_EVERY == OLDER_EVERY - 1 ? 1 + round / OLDER_EVERY : 0;
     struct beacon beacon = {.address = *from};
 
-    if (node->standing.end != NULL)
+    if (node->standing.end != nullptr)
         return false;
     random_bytes(&node->random, beacon.nonce, sizeof(beacon.nonce));
     memcpy(beacon.sender, node->identity->node, GOSSIP_ID_SIZE);
@@ -39,7 +37,7 @@ static const struct keyring_entry *open_beacon(const struct gossip_node *node,
         if (entry->has_secret && beacon_open(node->crypto, entry->secret, datagram, ret_beacon))
             return entry;
     }
-    return NULL;
+    return nullptr;
 }
 
 /* All members on a network get a beacon, and it must not draw a hello from each. So of those that
@@ -77,7 +75,7 @@ int beacons_receive(struct gossip_node *node, const struct gossip_datagram *data
     uint64_t nonce;
     int error;
 
-    if (entry == NULL || node->standing.end != NULL ||
+    if (entry == nullptr || node->standing.end != nullptr ||
         memcmp(beacon.sender, node->identity->node, GOSSIP_ID_SIZE) == 0)
         return 0;
     number = peers_find_node(&node->peers, beacon.sender);

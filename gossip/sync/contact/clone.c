@@ -7,16 +7,14 @@
 #include "gossip/sync/contact/dialer.h"
 #include "gossip/sync/contact/greet.h"
 
-enum {
-    /* A meeting with a clone is open until so long after its last word. */
-    OPEN_PERIODS = 5,
-    /* A copy that has run for this long counts as in use, even if it has written nothing. */
-    SETTLED_MS = 600000,
-    /* A clone that was silent for longer than this counts as a new one. */
-    FORGOTTEN_MS = 600000,
-    /* The least pause between challenges of one peer, which replayed hellos can cause too. */
-    CHALLENGE_PERIODS = 5,
-};
+/* A meeting with a clone is open until so long after its last word. */
+constexpr int OPEN_PERIODS = 5;
+/* A copy that has run for this long counts as in use, even if it has written nothing. */
+constexpr int SETTLED_MS = 600000;
+/* A clone that was silent for longer than this counts as a new one. */
+constexpr int FORGOTTEN_MS = 600000;
+/* The least pause between challenges of one peer, which replayed hellos can cause too. */
+constexpr int CHALLENGE_PERIODS = 5;
 
 /* From the weakest claim to the strongest. */
 enum standing {
@@ -41,7 +39,8 @@ static enum standing standing_of(const struct gossip_node *node)
  * and fits into a counter. */
 static uint64_t make_claim(const struct gossip_node *node)
 {
-    enum { AGE_BITS = 40, CHANCE_BITS = 16 };
+    constexpr int AGE_BITS = 40;
+    constexpr int CHANCE_BITS = 16;
     uint64_t age = age_ms(node) >> AGE_BITS == 0 ? age_ms(node) : (UINT64_C(1) << AGE_BITS) - 1;
 
     return (uint64_t)standing_of(node) << (AGE_BITS + CHANCE_BITS) | age << CHANCE_BITS |
@@ -111,7 +110,7 @@ static struct peer *find_challenged(const struct gossip_node *node,
             gossip_equal(challenge->nonce, nonce, GOSSIP_NONCE_SIZE))
             return peer;
     }
-    return NULL;
+    return nullptr;
 }
 
 enum gossip_verdict clone_receive_response(struct gossip_node *node,
@@ -120,7 +119,7 @@ enum gossip_verdict clone_receive_response(struct gossip_node *node,
 {
     struct peer *peer = find_challenged(node, address, welcome->message.echo);
 
-    if (peer == NULL)
+    if (peer == nullptr)
         return GOSSIP_DATAGRAM_UNASKED;
     if (!greeting_verify(node->crypto, node->identity->cluster, DATAGRAM_WELCOME, welcome,
                          peer->certificate.key, node->identity->node))

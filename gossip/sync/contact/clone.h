@@ -18,7 +18,6 @@
 #include "gossip/gossip.h"
 #include "gossip/format/wire.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct gossip_node;

@@ -31,11 +31,9 @@
 #include "gossip/sync/send/neighbours.h"
 #include "gossip/sync/send/uplink.h"
 
-enum {
-    CHALLENGED_PERIODS = 30,
-    SECOND_MS = 1000,
-    CROWD = 10, /* A node that meets more peers in a second is in a crowd. */
-};
+constexpr int CHALLENGED_PERIODS = 30;
+constexpr int SECOND_MS = 1000;
+constexpr int CROWD = 10; /* A node that meets more peers in a second is in a crowd. */
 
 static const struct rate of_strangers = {GOSSIP_STRANGERS_PER_SECOND, SECOND_MS,
                                          GOSSIP_STRANGERS_PER_SECOND};
@@ -178,7 +176,7 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
         path_forget(&peer->path);
     }
     peer_set_address(peer, address);
-    if (peer->end != NULL)
+    if (peer->end != nullptr)
         return GOSSIP_OK; /* The peer is out. Now that its address is proven, it can be told so. */
     if (absence_is_over_limit(node, peer))
         neighbours_pass_on_return(node, peer->certificate.node);
@@ -203,7 +201,7 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
     error = save_address(node, peer);
     if (error < 0)
         return error;
-    error = node_notice(node, GOSSIP_NOTICE_PEER_ALIVE, number, (struct gossip_dot){0},
+    error = node_notice(node, GOSSIP_NOTICE_PEER_ALIVE, number, (struct gossip_dot){},
                         peer_key_digits(&peer->certificate));
     if (error < 0)
         return error;
@@ -228,7 +226,7 @@ static struct sent_hello *hello_by_nonce(struct gossip_node *node, const uint8_t
             }
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static bool has_heard(const struct heard_hellos *heard, const uint8_t *nonce)
@@ -279,7 +277,7 @@ static int greet_back(struct gossip_node *node, uint32_t number,
     struct peer *peer = node->peers.items[number];
     int error;
 
-    *ret_target = NULL;
+    *ret_target = nullptr;
     if (!bucket_take_one(&peer->greeted, &of_greeted, node->now_ms))
         return GOSSIP_OK;
     error = addresses_try(node, number, address);
@@ -295,10 +293,10 @@ int greet_unproven(struct gossip_node *node, uint32_t number, const struct gossi
     struct target *target;
     int error;
 
-    if (node->peers.items[number]->end != NULL)
+    if (node->peers.items[number]->end != nullptr)
         return GOSSIP_OK;
     error = greet_back(node, number, address, &target);
-    if (target != NULL)
+    if (target != nullptr)
         dialer_urge(node, target);
     return error;
 }
@@ -309,11 +307,11 @@ int greet_unproven(struct gossip_node *node, uint32_t number, const struct gossi
 static int answer_hello(struct gossip_node *node, uint32_t number,
                         const struct gossip_address *address)
 {
-    bool is_new = targets_find(&node->peers, address) == NULL;
+    bool is_new = targets_find(&node->peers, address) == nullptr;
     struct target *target;
     int error = greet_back(node, number, address, &target);
 
-    if (target != NULL && is_new)
+    if (target != nullptr && is_new)
         dialer_put_off(target, node->now_ms + peer_patience(node->peers.items[number]));
     return error;
 }
@@ -332,7 +330,7 @@ static int note_greeting(const struct gossip_node *node, struct peer *peer, enum
     peer->boot_count = greeting->message.boot_count;
     if (peer->boot_count < heard->boot_count || greeting->body_size > GOSSIP_HELLO_SIZE)
         return GOSSIP_OK;
-    if (heard->body == NULL && (heard->body = malloc(GOSSIP_HELLO_SIZE)) == NULL)
+    if (heard->body == nullptr && (heard->body = malloc(GOSSIP_HELLO_SIZE)) == nullptr)
         return GOSSIP_ERR_NOMEM;
     heard->boot_count = peer->boot_count;
     heard->boot_id = greeting->message.boot_id;
@@ -355,7 +353,7 @@ int greet_challenge(struct gossip_node *node, const struct keyring_entry *entry,
                     const struct challenge *challenge)
 {
     return authentication_send_greeting(
-        node, entry, &(struct wire_hello){.nonce = challenge->nonce}, NULL, &challenge->address);
+        node, entry, &(struct wire_hello){.nonce = challenge->nonce}, nullptr, &challenge->address);
 }
 
 /* Late boxes are common after a restart, so only a hello begins the challenges. But hellos are rare
@@ -396,7 +394,7 @@ static int tell_of_clone(struct gossip_node *node, uint32_t number,
 static bool is_refused(const struct gossip_node *node, const struct certificate *certificate)
 {
     return standing_is_void(node, certificate) &&
-           records_find(&node->records, certificate->id) == NULL;
+           records_find(&node->records, certificate->id) == nullptr;
 }
 
 static enum gossip_verdict receive_hello(struct gossip_node *node,
@@ -418,19 +416,19 @@ static enum gossip_verdict receive_hello(struct gossip_node *node,
     if (members_is_self(node, certificate.key)) {
         /* An address to join leads back to this node, or somebody has sent our hello back. We try
          * that address as rarely as possible. */
-        if (hello_by_nonce(node, greeting->message.nonce, &target) != NULL &&
+        if (hello_by_nonce(node, greeting->message.nonce, &target) != nullptr &&
             address_equal(&target->address, &datagram->address)) {
             dialer_note_self(node, target);
         } else if (greeting->message.boot_id != node->boot.id &&
                    greeting_verify(node->crypto, node->identity->cluster, DATAGRAM_HELLO, greeting,
-                                   certificate.key, NULL)) {
+                                   certificate.key, nullptr)) {
             note_hello(&node->greeter.own_hellos, greeting->message.nonce);
             *ret_error = clone_hello(node, &datagram->address, &greeting->message);
         }
         return GOSSIP_DATAGRAM_MISDIRECTED;
     }
     if (!greeting_verify(node->crypto, node->identity->cluster, DATAGRAM_HELLO, greeting,
-                         certificate.key, NULL))
+                         certificate.key, nullptr))
         return GOSSIP_DATAGRAM_FORGED;
     if (is_refused(node, &certificate))
         return GOSSIP_DATAGRAM_REFUSED;
@@ -445,7 +443,7 @@ static enum gossip_verdict receive_hello(struct gossip_node *node,
     if (peer_make_rings(node->peers.items[peer]) < 0)
         return no_room(GOSSIP_ERR_NOMEM, ret_error);
     note_hello(&node->peers.items[peer]->rings->hellos, greeting->message.nonce);
-    if (node->peers.items[peer]->end != NULL) {
+    if (node->peers.items[peer]->end != nullptr) {
         int result = authentication_update_former(node, peer, entry, &datagram->address,
                                                   greeting->message.nonce);
 
@@ -488,14 +486,14 @@ static enum gossip_verdict receive_welcome(struct gossip_node *node,
                                            const struct greeting *greeting,
                                            const struct keyring_entry *entry, int *ret_error)
 {
-    struct target *target = NULL;
+    struct target *target = nullptr;
     struct sent_hello *hello = hello_by_nonce(node, greeting->message.echo, &target);
     struct certificate certificate;
     enum gossip_verdict verdict;
     struct peer *peer;
     uint32_t number;
 
-    if (hello == NULL)
+    if (hello == nullptr)
         return clone_receive_response(node, &datagram->address, greeting);
     /* The nonce proves only the address that our hello went to. Somebody may have caught the
      * welcome and sent it on from another address, which we must not take for the peer's. */
@@ -520,7 +518,7 @@ static enum gossip_verdict receive_welcome(struct gossip_node *node,
                                    &datagram->address, &number, ret_error);
     if (verdict != GOSSIP_DATAGRAM_ACCEPTED || *ret_error < 0)
         return verdict;
-    if (node->peers.items[number]->end != NULL)
+    if (node->peers.items[number]->end != nullptr)
         return GOSSIP_DATAGRAM_REFUSED;
     peer = node->peers.items[number];
     /* A boot that answers a hello from after its goodbye was resumed from a snapshot. */
@@ -550,13 +548,13 @@ static enum gossip_verdict receive_welcome(struct gossip_node *node,
 static enum gossip_verdict receive_update(struct gossip_node *node,
                                           const struct gossip_datagram *datagram, int *ret_error)
 {
-    struct target *target = NULL;
+    struct target *target = nullptr;
     struct sent_hello *hello =
         hello_by_nonce(node, update_header_read(datagram->data).echo, &target);
     const struct keyring_entry *entry;
     enum gossip_verdict verdict;
 
-    if (hello == NULL || !address_equal(&target->address, &datagram->address))
+    if (hello == nullptr || !address_equal(&target->address, &datagram->address))
         return GOSSIP_DATAGRAM_UNASKED;
     if (!bucket_take_one(&node->greeter.strangers, &of_strangers, node->now_ms))
         return GOSSIP_DATAGRAM_LIMITED;
@@ -593,9 +591,8 @@ void greet_start(struct gossip_node *node)
     random_bytes(&node->random, node->greeter.token_key, sizeof(node->greeter.token_key));
 }
 
-void greet_check(const struct gossip_node *node, const struct sample *sample)
+void greet_check(const struct gossip_node *, const struct sample *sample)
 {
-    (void)node;
-    if (sample->peer != NULL && sample->peer->state == GOSSIP_PEER_ALIVE)
+    if (sample->peer != nullptr && sample->peer->state == GOSSIP_PEER_ALIVE)
         assert(sample->peer->has_boot && sample->peer->address.port != 0);
 }

@@ -8,7 +8,7 @@
 
 /* We advance by this many generations per message. A datagram holds more renewals, which leaves
  * room for rivals of one generation. */
-enum { RENEWALS_AT_ONCE = 4 };
+constexpr int RENEWALS_AT_ONCE = 4;
 
 /* An evicted node can verify its eviction only with the cluster keys and the certificate behind it.
  * So we send those first, without any secret. */
@@ -52,7 +52,7 @@ int refuse_time(struct gossip_node *node)
     for (uint32_t i = 0; i < node->peers.count && error >= 0; i++) {
         struct peer *peer = node->peers.items[i];
 
-        if (standing_take_untold(peer) && peer->end != NULL)
+        if (standing_take_untold(peer) && peer->end != nullptr)
             error = refuse_tell(node, i);
     }
     return error;

@@ -3,25 +3,23 @@
 #include "gossip/base/least.h"
 #include "gossip/state/outbox.h"
 
-enum {
-    STEP_QUESTION = 1,
-    STEP_ANSWER = 2,
-    MESSAGE_SIZE = 17,
+constexpr int STEP_QUESTION = 1;
+constexpr int STEP_ANSWER = 2;
+constexpr int MESSAGE_SIZE = 17;
 
-    WRONG_MS = 60000,
-    /* A clock that moves by this much at once was set, or its machine has slept. */
-    JUMP_MS = WRONG_MS / 2,
-    SECOND_MS = 1000,
-    SURVEYED = 5,
-    TRIES = 3,
-    TRY_PERIODS = 5,
-    /* After a start, the first peers are met within this time. */
-    MEETING_PERIODS = 3,
-    /* A mere suspicion leads to a question or survey at most this often. */
-    SUSPICION_MS = 600000,
-    REPEAT_MS = 3600000,
-    FRESH_MS = REPEAT_MS * 5 / 2, /* An answer outlasts one survey that fails. */
-};
+constexpr int WRONG_MS = 60000;
+/* A clock that moves by this much at once was set, or its machine has slept. */
+constexpr int JUMP_MS = WRONG_MS / 2;
+constexpr int SECOND_MS = 1000;
+constexpr int SURVEYED = 5;
+constexpr int TRIES = 3;
+constexpr int TRY_PERIODS = 5;
+/* After a start, the first peers are met within this time. */
+constexpr int MEETING_PERIODS = 3;
+/* A mere suspicion leads to a question or survey at most this often. */
+constexpr int SUSPICION_MS = 600000;
+constexpr int REPEAT_MS = 3600000;
+constexpr int FRESH_MS = REPEAT_MS * 5 / 2; /* An answer outlasts one survey that fails. */
 
 /* Differences of such times fit into an int64_t, and so do the differences of those. */
 static int64_t bounded(uint64_t wall_ms)
@@ -45,7 +43,7 @@ static struct peer *alive_at(const struct gossip_node *node, size_t place)
 {
     struct peer *peer = node->peers.items[node->peers.met[place]];
 
-    return peer->state == GOSSIP_PEER_ALIVE ? peer : NULL;
+    return peer->state == GOSSIP_PEER_ALIVE ? peer : nullptr;
 }
 
 static bool is_measured_within(const struct gossip_node *node, const struct peer *peer, uint64_t ms)
@@ -88,7 +86,7 @@ static void survey(struct gossip_node *node)
     for (size_t i = 0; i < node->peers.met_count; i++) {
         struct peer *peer = alive_at(node, (i + node->boot.id) % node->peers.met_count);
 
-        if (peer == NULL)
+        if (peer == nullptr)
             continue;
         if (count++ < SURVEYED || differs(&peer->rings->skew) || peer->rings->skew.has_asked)
             want_answer(node, peer);
@@ -106,9 +104,9 @@ static void suspect_own_clock(struct gossip_node *node)
 static void suspect_author(struct gossip_node *node, const struct author *author)
 {
     uint32_t number = peers_find_key(&node->peers, author->stored.key);
-    struct peer *peer = number == NO_PEER ? NULL : node->peers.items[number];
+    struct peer *peer = number == NO_PEER ? nullptr : node->peers.items[number];
 
-    if (peer == NULL || peer->state != GOSSIP_PEER_ALIVE)
+    if (peer == nullptr || peer->state != GOSSIP_PEER_ALIVE)
         suspect_own_clock(node);
     else if (!is_measured_within(node, peer, SUSPICION_MS) &&
              (!peer->rings->skew.is_waiting ||
@@ -123,7 +121,7 @@ static void follow_own_clock(struct gossip_node *node)
     if (has_jumped(&node->skew, node->now_ms, node->wall_ms)) {
         survey(node);
         for (size_t i = 0; i < node->peers.count; i++) {
-            if (node->peers.items[i]->rings == NULL)
+            if (node->peers.items[i]->rings == nullptr)
                 continue;
             node->peers.items[i]->rings->skew.is_measured = false;
             node->peers.items[i]->rings->skew.since_ms = node->now_ms;
@@ -151,9 +149,9 @@ static int ask(struct gossip_node *node)
     node->skew.ask_ms = 0;
     for (size_t i = 0; i < node->peers.met_count && error >= 0; i++) {
         struct peer *peer = alive_at(node, i);
-        struct skew_peer *skew = peer == NULL ? NULL : &peer->rings->skew;
+        struct skew_peer *skew = peer == nullptr ? nullptr : &peer->rings->skew;
 
-        if (skew == NULL || skew->tries == 0)
+        if (skew == nullptr || skew->tries == 0)
             continue;
         if (skew->due_ms <= node->now_ms) {
             skew->tries--;
@@ -259,13 +257,13 @@ static const struct peer *voter_at(const struct gossip_node *node, size_t place)
 {
     const struct peer *peer = alive_at(node, place);
 
-    return peer != NULL && is_measured_within(node, peer, FRESH_MS) ? peer : NULL;
+    return peer != nullptr && is_measured_within(node, peer, FRESH_MS) ? peer : nullptr;
 }
 
 /* The first loop finds the only clock that can have a majority (Boyer and Moore, 1981). */
 struct skew_verdict skew_judge(const struct gossip_node *node, uint64_t now_ms, uint64_t wall_ms)
 {
-    struct skew_verdict verdict = {0};
+    struct skew_verdict verdict = {};
     size_t votes = 0;
 
     if (has_jumped(&node->skew, now_ms, wall_ms))
@@ -273,7 +271,7 @@ struct skew_verdict skew_judge(const struct gossip_node *node, uint64_t now_ms, 
     for (size_t i = 0; i < node->peers.met_count; i++) {
         const struct peer *peer = voter_at(node, i);
 
-        if (peer == NULL)
+        if (peer == nullptr)
             continue;
         if (!differs(&peer->rings->skew)) {
             verdict.agreeing++;
@@ -293,7 +291,7 @@ struct skew_verdict skew_judge(const struct gossip_node *node, uint64_t now_ms, 
     for (size_t i = 0; i < node->peers.met_count && verdict.differing > 1; i++) {
         const struct peer *peer = voter_at(node, i);
 
-        votes += peer != NULL && differs(&peer->rings->skew) &&
+        votes += peer != nullptr && differs(&peer->rings->skew) &&
                  distance(peer->rings->skew.ahead_ms, verdict.ahead_ms) < WRONG_MS;
     }
     if (2 * votes > verdict.agreeing + verdict.differing + 1)

@@ -13,13 +13,11 @@
 #include "gossip/sync/fetch/receive.h"
 #include "gossip/sync/send/serve.h"
 
-enum {
-    /* Questions to one peer about one author that may stay without an answer. After that the next
-     * digest begins a new inquiry. */
-    ATTEMPTS = 8,
-    SEQ_SIZE = 8,
-    HASHES_READ = 65536, /* Bytes that one answer reads, about. */
-};
+/* Questions to one peer about one author that may stay without an answer. After that the next
+ * digest begins a new inquiry. */
+constexpr int ATTEMPTS = 8;
+constexpr int SEQ_SIZE = 8;
+constexpr int HASHES_READ = 65536; /* Bytes that one answer reads, about. */
 
 static struct inquiry *find(struct gossip_node *node, uint32_t author)
 {
@@ -27,7 +25,7 @@ static struct inquiry *find(struct gossip_node *node, uint32_t author)
         if (node->inquiries.items[i].author == author)
             return &node->inquiries.items[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 static void end(struct gossip_node *node, struct inquiry *inquiry)
@@ -83,14 +81,14 @@ int forks_begin(struct gossip_node *node, uint32_t number, uint32_t peer, uint64
         return GOSSIP_OK;
     if (node->space.is_read_only || peer == NO_PEER ||
         node->peers.items[peer]->state != GOSSIP_PEER_ALIVE || author_is_contested(author, seq) ||
-        find(node, number) != NULL || node->inquiries.count == INQUIRIES_MAX)
+        find(node, number) != nullptr || node->inquiries.count == INQUIRIES_MAX)
         return GOSSIP_OK;
     inquiry = &node->inquiries.items[node->inquiries.count++];
     *inquiry = (struct inquiry){.author = number, .peer = peer, .high = seq};
     /* The peer has not answered so far, probably because its half of the proof is pruned. */
     if (lacks_gap(node, node->peers.items[peer]) == GOSSIP_GAP_FORKED)
         inquiry->attempts = ATTEMPTS - 2;
-    if (author->base != NULL)
+    if (author->base != nullptr)
         inquiry->low = author->stored.floor - 1;
     /* Refused events are not stored. So we can only ask about the first refused one. */
     if (is_refused) {
@@ -104,11 +102,11 @@ enum gossip_verdict forks_receive(struct gossip_node *node, uint32_t peer,
                                   const struct wire_hashes *hashes, int *ret_error)
 {
     uint32_t number = authors_find(&node->authors, hashes->author);
-    struct inquiry *inquiry = number == NO_AUTHOR ? NULL : find(node, number);
+    struct inquiry *inquiry = number == NO_AUTHOR ? nullptr : find(node, number);
     uint64_t low;
     uint64_t high;
 
-    if (inquiry == NULL || inquiry->peer != peer || inquiry->high == inquiry->low + 1)
+    if (inquiry == nullptr || inquiry->peer != peer || inquiry->high == inquiry->low + 1)
         return GOSSIP_DATAGRAM_UNASKED;
     low = inquiry->low;
     high = inquiry->high;
@@ -147,7 +145,7 @@ static int own_branch(struct gossip_node *node, uint32_t number, uint64_t seq,
 {
     const struct author *author = node->authors.items[number];
 
-    if (author->refused != 0 && author->refused == seq && author->refused_branch != NULL) {
+    if (author->refused != 0 && author->refused == seq && author->refused_branch != nullptr) {
         *ret_branch = *author->refused_branch;
         return 1;
     }
@@ -192,8 +190,8 @@ enum gossip_verdict forks_take_half(struct gossip_node *node, uint32_t peer,
         return GOSSIP_DATAGRAM_MALFORMED;
     author_id(node->crypto, half.key, half.epoch, id);
     number = authors_find(&node->authors, id);
-    inquiry = number == NO_AUTHOR ? NULL : find(node, number);
-    if (inquiry == NULL || inquiry->peer != peer || inquiry->high != inquiry->low + 1 ||
+    inquiry = number == NO_AUTHOR ? nullptr : find(node, number);
+    if (inquiry == nullptr || inquiry->peer != peer || inquiry->high != inquiry->low + 1 ||
         half.seq != inquiry->high) {
         enum gossip_verdict verdict = witness_receive(node, peer, &half, ret_error);
 
@@ -224,7 +222,7 @@ static enum gossip_verdict answer_branch(struct gossip_node *node, uint32_t peer
     return GOSSIP_DATAGRAM_ACCEPTED;
 }
 
-enum { BOOT_MAX = 1 + GOSSIP_SIGNATURE_SIZE + GOSSIP_HELLO_SIZE };
+constexpr int BOOT_MAX = 1 + GOSSIP_SIGNATURE_SIZE + GOSSIP_HELLO_SIZE;
 
 /* Shows a peer that we have heard it under a greater boot count than that of the process that asks:
  * its store was set back. The order of hellos proves nothing, since they may come late. The message
@@ -247,8 +245,8 @@ static int answer_hashes(struct gossip_node *node, uint32_t peer, const struct a
                          const struct wire_hashes_ask *ask)
 {
     /* The author may see all its own events, also those behind a cut: it writes them again. */
-    bool shows_all = author != NULL && memcmp(node->peers.items[peer]->certificate.key,
-                                              author->stored.key, GOSSIP_KEY_SIZE) == 0;
+    bool shows_all = author != nullptr && memcmp(node->peers.items[peer]->certificate.key,
+                                                 author->stored.key, GOSSIP_KEY_SIZE) == 0;
     struct wire_hashes hashes = {.author = ask->author};
     uint8_t entries[GOSSIP_HASHES_MAX * WIRE_HASHES_ENTRY_SIZE];
     uint8_t message[GOSSIP_PLAIN_MAX];
@@ -256,7 +254,7 @@ static int answer_hashes(struct gossip_node *node, uint32_t peer, const struct a
     uint64_t before = 0;
     size_t size;
 
-    if (author != NULL)
+    if (author != nullptr)
         hashes.have = shows_all ? serve_branch_end(author) : author_have(author);
     hashes.entries.data = entries;
     for (size_t i = 0; i < ask->seqs.size; i += SEQ_SIZE) {
@@ -265,10 +263,10 @@ static int answer_hashes(struct gossip_node *node, uint32_t peer, const struct a
         int result;
 
         /* The oldest hash that we have stands for all that are pruned. */
-        if (author != NULL && author->base != NULL && seq < author->stored.floor)
+        if (author != nullptr && author->base != nullptr && seq < author->stored.floor)
             seq = author->stored.floor;
         /* The author must also learn of its events that are held back here. */
-        if (author == NULL || seq <= before ||
+        if (author == nullptr || seq <= before ||
             (seq > hashes.have && !(shows_all && author->stored.cut == 0)))
             continue;
         before = seq;
@@ -279,7 +277,7 @@ static int answer_hashes(struct gossip_node *node, uint32_t peer, const struct a
         hashes.entries.size += result == 0 ? 0 : WIRE_HASHES_ENTRY_SIZE;
     }
     /* A node that has lost everything asks about an author that no peer knows: itself. */
-    if (shows_all || author == NULL)
+    if (shows_all || author == nullptr)
         show_boot(node->peers.items[peer], boot, &hashes);
     size = wire_encode_hashes(&hashes, message, sizeof(message) - 1);
     assert(size > 0);
@@ -299,7 +297,7 @@ enum gossip_verdict forks_answer(struct gossip_node *node, uint32_t peer, struct
         return GOSSIP_DATAGRAM_LIMITED;
     budget_note_read(node, peer, HASHES_READ);
     author = authors_get(&node->authors, ask.author);
-    if (author == NULL || !ask.branch) {
+    if (author == nullptr || !ask.branch) {
         *ret_error = answer_hashes(node, peer, author, &ask);
         return GOSSIP_DATAGRAM_ACCEPTED;
     }

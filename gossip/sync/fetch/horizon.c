@@ -4,16 +4,14 @@
 
 #include "gossip/base/least.h"
 
-enum {
-    /* The furthest horizon of one author. All together get AHEAD_AUTHORS times as much. */
-    AHEAD_EVENTS = GOSSIP_PENDING_EVENTS * 3 / 4,
-    AHEAD_BYTES = GOSSIP_PENDING_BYTES / 2,
-    AHEAD_AUTHORS = 4,
-    /* With more, the epochs that one pull names would not fit into the room of their key. */
-    SHORT_REST = 2 * GOSSIP_SEAL_EVERY,
-    /* Other peers may be bringing the awaited authors, so these leave room for more needs. */
-    AWAITED_MAX = NEEDS_MAX * 3 / 4,
-};
+/* The furthest horizon of one author. All together get AHEAD_AUTHORS times as much. */
+constexpr int AHEAD_EVENTS = GOSSIP_PENDING_EVENTS * 3 / 4;
+constexpr int AHEAD_BYTES = GOSSIP_PENDING_BYTES / 2;
+constexpr int AHEAD_AUTHORS = 4;
+/* With more, the epochs that one pull names would not fit into the room of their key. */
+constexpr int SHORT_REST = 2 * GOSSIP_SEAL_EVERY;
+/* Other peers may be bringing the awaited authors, so these leave room for more needs. */
+constexpr int AWAITED_MAX = NEEDS_MAX * 3 / 4;
 
 struct needs {
     struct need *items;
@@ -51,7 +49,7 @@ bool horizon_is_overrun(const struct gossip_node *node, const struct pull *pull)
     for (size_t i = 0; i < pull->want_count; i++) {
         const struct author *author = authors_get(&node->authors, pull->wants[i].author);
 
-        if (author != NULL && author->tail.seq < pull->wants[i].last &&
+        if (author != nullptr && author->tail.seq < pull->wants[i].last &&
             (author->held_bytes > held_key_bytes(held) / 2 ||
              (!pull->is_paced && author->held_count > GOSSIP_PENDING_EVENTS / 2)))
             return true;
@@ -80,19 +78,20 @@ static void add(const struct gossip_node *node, const uint8_t *id, uint64_t has,
                 struct needs *needs)
 {
     const struct author *author = authors_get(&node->authors, id);
-    uint64_t tail = author == NULL ? 0 : author->tail.seq;
-    struct need need = {0};
+    uint64_t tail = author == nullptr ? 0 : author->tail.seq;
+    struct need need = {};
 
     if (needs->count == NEEDS_MAX || has <= tail ||
-        (author != NULL && holds_enough(&node->held, author)))
+        (author != nullptr && holds_enough(&node->held, author)))
         return;
     for (size_t i = 0; i < needs->count; i++) {
         if (memcmp(needs->items[i].author, id, GOSSIP_ID_SIZE) == 0)
             return;
     }
     memcpy(need.author, id, GOSSIP_ID_SIZE);
-    need.last = author == NULL ? GOSSIP_SEAL_EVERY : horizon_of(node, author);
-    if (has <= (author == NULL ? 0 : author->stored.have) + SHORT_REST && !is_crowded(&node->held))
+    need.last = author == nullptr ? GOSSIP_SEAL_EVERY : horizon_of(node, author);
+    if (has <= (author == nullptr ? 0 : author->stored.have) + SHORT_REST &&
+        !is_crowded(&node->held))
         need.last = most(need.last, has + GOSSIP_SEAL_EVERY - 1 - (has - 1) % GOSSIP_SEAL_EVERY);
     if (need.last > tail)
         needs->items[needs->count++] = need;
@@ -108,7 +107,7 @@ static void add_awaited(const struct gossip_node *node, const struct author *aut
            authors_next_wait(&node->authors, author, &entries, &entry)) {
         const struct author *other = authors_get(&node->authors, entry.id);
 
-        if (other == NULL || other->held_count == 0)
+        if (other == nullptr || other->held_count == 0)
             add(node, entry.id, entry.seq, needs);
     }
 }
@@ -118,19 +117,19 @@ static void add_awaited(const struct gossip_node *node, const struct author *aut
 static const struct author *next_from(const struct gossip_node *node, const struct peer *peer,
                                       const struct author *author)
 {
-    for (uint32_t i = held_next(&node->held, author == NULL ? 0 : author->stored.number + 1);
+    for (uint32_t i = held_next(&node->held, author == nullptr ? 0 : author->stored.number + 1);
          i != NO_AUTHOR; i = held_next(&node->held, i + 1)) {
         if (node->authors.items[i]->blocked &&
             node->authors.items[i]->held_first->source == peer->number)
             return node->authors.items[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 size_t horizon_limit(const struct gossip_node *node, const struct peer *peer,
                      const struct need *shown, size_t count, struct need ret_needs[NEEDS_MAX])
 {
-    const struct author *first = next_from(node, peer, NULL);
+    const struct author *first = next_from(node, peer, nullptr);
     const struct author *oldest = first;
     struct needs needs = {ret_needs, 0};
 
@@ -141,16 +140,16 @@ size_t horizon_limit(const struct gossip_node *node, const struct peer *peer,
         else if (authors_find(&node->authors, shown[i].author) == node->self)
             add(node, shown[i].author, shown[i].last, &needs);
     }
-    for (const struct author *at = first; at != NULL; at = next_from(node, peer, at))
+    for (const struct author *at = first; at != nullptr; at = next_from(node, peer, at))
         oldest = held_stamp(at) < held_stamp(oldest) ? at : oldest;
-    if (oldest != NULL)
+    if (oldest != nullptr)
         add_awaited(node, oldest, &needs);
-    for (const struct author *at = first; at != NULL; at = next_from(node, peer, at))
+    for (const struct author *at = first; at != nullptr; at = next_from(node, peer, at))
         add_awaited(node, at, &needs);
     for (size_t i = 0; i < count; i++)
         add(node, shown[i].author, shown[i].last, &needs);
     /* If it was a horizon that ended an author's events, the peer probably has more. */
-    for (const struct author *at = first; at != NULL; at = next_from(node, peer, at)) {
+    for (const struct author *at = first; at != nullptr; at = next_from(node, peer, at)) {
         if (at->tail.seq % GOSSIP_SEAL_EVERY == 0)
             add(node, at->stored.id, at->tail.seq + 1, &needs);
     }

@@ -37,7 +37,7 @@ struct need {
     uint64_t last; /* We need all events up to this one; 0: none. */
     uint64_t cut;  /* The peer's cut, if we need the record that made it; else 0. */
 };
-enum { NEEDS_MAX = 64 };
+constexpr int NEEDS_MAX = 64;
 
 /* Whether pulls must be paced now. */
 bool horizon_applies(const struct gossip_node *node);

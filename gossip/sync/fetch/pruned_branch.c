@@ -9,7 +9,7 @@
 
 /* We delay writing copies until the whole branch is read, since a later event may replace a put. A
  * slow peer can delay them for at most this long. */
-enum { PAGES_MS = 60000 };
+constexpr int PAGES_MS = 60000;
 
 /* Whether to ask peers for pruned branches of this author. We do not if we have pruned past the cut
  * ourselves, since we could no longer tell which puts of our branch were replaced. */
@@ -22,7 +22,7 @@ bool pruned_branch_is_sought(const struct gossip_node *node)
 {
     if (node->has_left)
         return false;
-    for (const struct author *author = node->authors.cut; author != NULL;
+    for (const struct author *author = node->authors.cut; author != nullptr;
          author = author->next_cut) {
         if (is_sought(node, author))
             return true;
@@ -108,7 +108,7 @@ int pruned_branch_read(struct gossip_node *node, struct pruned_branch *branch, s
 {
     const uint8_t *id = node->authors.items[lineage_author(branch->lineage)]->stored.id;
     struct place after = query->after;
-    struct page_item item = {0};
+    struct page_item item = {};
     uint64_t seq = branch->seq;
     struct query next;
     int error = GOSSIP_OK;
@@ -137,6 +137,6 @@ int pruned_branch_read(struct gossip_node *node, struct pruned_branch *branch, s
 void pruned_branch_end(struct gossip_node *node, struct pruned_branch *branch)
 {
     lineage_release(branch->lineage);
-    branch->lineage = NULL;
+    branch->lineage = nullptr;
     node->reissue.pages_ms = 0;
 }

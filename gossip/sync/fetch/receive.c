@@ -49,7 +49,7 @@ static enum run_outcome walk_stream(const struct gossip_node *node, const struct
         struct frame frame;
         bool requires_seal;
 
-        if (body == NULL)
+        if (body == nullptr)
             return RUN_MALFORMED;
         if (seq <= chain->seq)
             continue;
@@ -58,7 +58,7 @@ static enum run_outcome walk_stream(const struct gossip_node *node, const struct
         requires_seal = chain_advance(chain, node->crypto, owner, body, size, &frame);
         if (requires_seal && (seq != run->last || !run->has_seal))
             return RUN_MALFORMED;
-        if (links != NULL)
+        if (links != nullptr)
             links[seq - run->first] = *chain;
     }
     return reader.offset == run->size ? RUN_TAKEN : RUN_MALFORMED;
@@ -78,7 +78,7 @@ static int hold_stream(struct gossip_node *node, const struct run *run, const st
         if (seq <= author->tail.seq)
             continue;
         error = held_append(&node->held, author, &links[seq - run->first], body, size,
-                            seq == run->last && run->has_seal ? run->seal : NULL, run->source);
+                            seq == run->last && run->has_seal ? run->seal : nullptr, run->source);
         if (error < 0)
             return error;
         author->held_last->is_pulled = run->is_pulled;
@@ -97,10 +97,10 @@ static enum run_outcome prove_run(const struct gossip_node *node, const struct a
     if (run->has_seal)
         return seal_verify(node->crypto, chain->hash, owner->key, run->seal) ? RUN_TAKEN
                                                                              : RUN_FORGED;
-    if (author != NULL && run->last + 1 == author->stored.cut &&
-        cuts_vouch(node, author, chain->hash, run->has_link ? run->link : NULL))
+    if (author != nullptr && run->last + 1 == author->stored.cut &&
+        cuts_vouch(node, author, chain->hash, run->has_link ? run->link : nullptr))
         return RUN_TAKEN;
-    if (witness_of_run(node, run->source, owner, chain) != NULL)
+    if (witness_of_run(node, run->source, owner, chain) != nullptr)
         return RUN_TAKEN;
     /* In an archive, any such proof comes before the run. */
     return run->source == NO_PEER ? RUN_FORGED : RUN_UNPROVEN;
@@ -160,7 +160,7 @@ static int note_witness(struct gossip_node *node, struct author *author, const s
     if (run->has_seal)
         return GOSSIP_OK;
     half = witness_of_run(node, run->source, owner, chain);
-    if (half != NULL)
+    if (half != nullptr)
         error = witness_note(node, author, half->seq, &half->branch);
     if (error >= 0 && run->has_link && cuts_vouch(node, author, chain->hash, run->link))
         error = cuts_keep_link(node, author, run->link);
@@ -175,7 +175,7 @@ static uint64_t stamp_of(const struct run *run)
     const uint8_t *body = stream_read_body(&reader, &size);
     struct frame frame;
 
-    return body != NULL && frame_read(body, size, &frame) ? frame_time_ms(&frame) : 0;
+    return body != nullptr && frame_read(body, size, &frame) ? frame_time_ms(&frame) : 0;
 }
 
 /* Judges a run whose author is not known yet, by its introduction. */
@@ -184,12 +184,12 @@ static int judge_stranger(struct gossip_node *node, const struct run *run, uint3
 {
     struct chain_owner owner = owner_of(node, run->key, run->epoch);
     struct budget_origin origin = {run->key, run->source, stamp_of(run)};
-    struct chain chain = {0};
+    struct chain chain = {};
     uint8_t id[GOSSIP_ID_SIZE];
     bool is_void;
     int takes;
 
-    if (!run->has_introduction || members_certificate(node, run->key) == NULL) {
+    if (!run->has_introduction || members_certificate(node, run->key) == nullptr) {
         *ret_outcome = RUN_STRANGER;
         return GOSSIP_OK;
     }
@@ -218,10 +218,10 @@ static int judge_stranger(struct gossip_node *node, const struct run *run, uint3
         budget_note_author(node, &origin);
         return cuts_add_author(node, run->key, run->epoch, ret_author);
     }
-    *ret_outcome = walk_stream(node, run, &owner, &chain, NULL);
+    *ret_outcome = walk_stream(node, run, &owner, &chain, nullptr);
     if (*ret_outcome != RUN_TAKEN)
         return GOSSIP_OK;
-    *ret_outcome = prove_run(node, NULL, run, &owner, &chain);
+    *ret_outcome = prove_run(node, nullptr, run, &owner, &chain);
     /* An eviction cuts the author right behind this run and may prove it. judge_run() checks that
      * once the author is known. */
     if (!run->has_seal && cuts_of_key(node, run->key, run->epoch) == run->last + 1)
@@ -324,7 +324,7 @@ static int take_run(struct gossip_node *node, struct run *run, enum gossip_verdi
     bool is_first = true;
 
     memcpy(id, run->author, GOSSIP_ID_SIZE);
-    while (run != NULL) {
+    while (run != nullptr) {
         enum gossip_verdict verdict = GOSSIP_DATAGRAM_ACCEPTED;
         enum run_outcome outcome;
         uint32_t number = NO_AUTHOR;
@@ -412,7 +412,7 @@ int receive_witnessed(struct gossip_node *node, uint32_t peer, const struct proo
     int error;
 
     author_id(node->crypto, half->key, half->epoch, id);
-    for (struct run *run = node->runs.first; run != NULL; run = run->next) {
+    for (struct run *run = node->runs.first; run != nullptr; run = run->next) {
         if (run->source != peer || run->last + 1 != half->seq || run->has_seal ||
             memcmp(run->author, id, sizeof(id)) != 0 || !run_is_whole(run))
             continue;

@@ -6,14 +6,12 @@
 
 #include "gossip/members/renewals.h"
 
-enum {
-    /* A digest lists only LISTED records, and may get lost. So we go through all the peer's records
-     * this many times before we conclude that we need none. */
-    PASSES = 3,
-    /* After so many answers in a row without a record that we can take, we stop waiting for one. */
-    FRUITLESS_MAX = 4,
-    LISTED = 20,
-};
+/* A digest lists only LISTED records, and may get lost. So we go through all the peer's records
+ * this many times before we conclude that we need none. */
+constexpr int PASSES = 3;
+/* After so many answers in a row without a record that we can take, we stop waiting for one. */
+constexpr int FRUITLESS_MAX = 4;
+constexpr int LISTED = 20;
 
 void records_first_begin(struct peer *peer)
 {
@@ -34,7 +32,7 @@ static int finish(struct gossip_node *node, struct peer *peer)
     uint32_t told = peer->records_first.generation;
     uint32_t own = node->identity->renewal.generation;
 
-    peer->records_first = (struct records_first){0};
+    peer->records_first = (struct records_first){};
     /* Also release the secret that came with our own identity, which a new node withholds although
      * no peer has told it. */
     return renewals_release(node, told > own ? told : own);
@@ -63,7 +61,7 @@ int records_first_note_list(struct gossip_node *node, struct peer *peer,
         state->passes = PASSES;
         return GOSSIP_OK;
     }
-    if (list->last == NULL && (list->first == NULL || --state->passes == 0))
+    if (list->last == nullptr && (list->first == nullptr || --state->passes == 0))
         return finish(node, peer);
     if (state->generation != 0)
         records_first_hurry(node, peer);

@@ -99,7 +99,7 @@ static int add_missing(const struct gossip_node *node, struct goal *goal,
                        const struct wire_list *authors)
 {
     struct reader reader = {authors->entries.data, authors->entries.size, 0, false};
-    struct digest_entry entry = {0};
+    struct digest_entry entry = {};
 
     while (digest_entry_read(&reader, entry.id, &entry)) {
         struct goal_entry *events;
@@ -107,7 +107,7 @@ static int add_missing(const struct gossip_node *node, struct goal *goal,
         if (!authors_lack(&node->authors, entry.id, entry.have) || entry.have == 0)
             continue;
         events = array_reserve(goal->events, &goal->capacity, goal->count + 1, sizeof(*events));
-        if (events == NULL)
+        if (events == nullptr)
             return GOSSIP_ERR_NOMEM;
         goal->events = events;
         memcpy(events[goal->count].author, entry.id, GOSSIP_ID_SIZE);
@@ -123,9 +123,9 @@ static bool extends_goal(const struct goal *goal, const struct wire_list *author
         return false;
     if (goal->count > GOSSIP_CONTEXT_ENTRIES_MAX)
         return false; /* A lying peer could list authors without end, and fill our memory. */
-    if (authors->first != NULL && memcmp(authors->first, goal->listed, GOSSIP_ID_SIZE) > 0)
+    if (authors->first != nullptr && memcmp(authors->first, goal->listed, GOSSIP_ID_SIZE) > 0)
         return false; /* We would miss the authors between the last list and this one. */
-    return authors->last == NULL || memcmp(authors->last, goal->listed, GOSSIP_ID_SIZE) > 0;
+    return authors->last == nullptr || memcmp(authors->last, goal->listed, GOSSIP_ID_SIZE) > 0;
 }
 
 int catch_up_note_answer(struct gossip_node *node, struct peer *peer, size_t place,
@@ -154,7 +154,7 @@ int catch_up_note_answer(struct gossip_node *node, struct peer *peer, size_t pla
     error = add_missing(node, goal, authors);
     if (error < 0)
         return error;
-    goal->is_listed = authors->last == NULL;
+    goal->is_listed = authors->last == nullptr;
     if (!goal->is_listed)
         memcpy(goal->listed, authors->last, GOSSIP_ID_SIZE);
     if (!goal->is_listed && node->goals.are_wanted)

@@ -121,7 +121,7 @@ bool readiness_excuses(const struct gossip_node *node, const struct publish_term
 bool readiness_may_judge(const struct gossip_node *node, const struct publish_terms *terms);
 
 /* As gossip_values_ready(). USE_AT_ONCE is for a call that cannot wait for a moment. */
-#define USE_AT_ONCE ((enum gossip_use)0)
+constexpr enum gossip_use USE_AT_ONCE = (enum gossip_use)0;
 int readiness_admit(const struct gossip_node *node, enum gossip_use use, bool has_values,
                     bool is_filled);
 

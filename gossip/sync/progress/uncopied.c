@@ -7,7 +7,7 @@
 #include "gossip/members/members.h"
 #include "gossip/state/outbox.h"
 
-enum { MARK_SIZE = 12 };
+constexpr int MARK_SIZE = 12;
 
 static const char name[] = "uncopied";
 

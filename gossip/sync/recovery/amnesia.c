@@ -18,13 +18,11 @@
 #include "gossip/publish/epoch.h"
 #include "gossip/sync/recovery/forgotten.h"
 
-enum {
-    /* Questions to one peer. Each of them may be lost on its way. */
-    ATTEMPTS_MAX = 10,
-    /* A peer that hears this node tells its double at once. The double says hello within a
-     * period. */
-    DOUBLE_PERIODS = 2,
-};
+/* Questions to one peer. Each of them may be lost on its way. */
+constexpr int ATTEMPTS_MAX = 10;
+/* A peer that hears this node tells its double at once. The double says hello within a
+ * period. */
+constexpr int DOUBLE_PERIODS = 2;
 
 /* ---- Evidence in and beside the store. ---- */
 
@@ -122,21 +120,21 @@ int amnesia_load(struct gossip_node *node, const struct gossip_meta_record *meta
 
     /* The first release saved it as "fingerprint". */
     if (is_place || (strcmp(meta->name, "fingerprint") == 0 && !amnesia->has_place)) {
-        if (meta->bytes == NULL || meta->size != GOSSIP_HASH_SIZE)
+        if (meta->bytes == nullptr || meta->size != GOSSIP_HASH_SIZE)
             return GOSSIP_ERR_DAMAGED;
         memcpy(amnesia->fingerprint, meta->bytes, GOSSIP_HASH_SIZE);
         amnesia->has_fingerprint = true;
         amnesia->has_place = is_place;
     }
-    if (strcmp(meta->name, "backup") == 0 && meta->bytes == NULL) {
+    if (strcmp(meta->name, "backup") == 0 && meta->bytes == nullptr) {
         amnesia->is_backup = meta->number != 0;
         amnesia->is_rebuilt = true;
     }
-    if (strcmp(meta->name, "alone") == 0 && meta->bytes == NULL)
+    if (strcmp(meta->name, "alone") == 0 && meta->bytes == nullptr)
         amnesia->alone_seq = meta->number;
-    if (strcmp(meta->name, "cloned") == 0 && meta->bytes == NULL)
+    if (strcmp(meta->name, "cloned") == 0 && meta->bytes == nullptr)
         amnesia->yielded_before = meta->number != 0;
-    if (strcmp(meta->name, "evidence") == 0 && meta->bytes == NULL)
+    if (strcmp(meta->name, "evidence") == 0 && meta->bytes == nullptr)
         amnesia->evidence = (unsigned)meta->number;
     return GOSSIP_OK;
 }
@@ -278,7 +276,7 @@ static bool has_heard_enough(const struct gossip_node *node)
             return false;
         any = any || is_here;
     }
-    return any && own(node)->held_first == NULL && node->inquiries.count == 0;
+    return any && own(node)->held_first == nullptr && node->inquiries.count == 0;
 }
 
 bool amnesia_receive(struct gossip_node *node, uint32_t peer, const struct wire_hashes *hashes,
@@ -298,7 +296,7 @@ bool amnesia_receive(struct gossip_node *node, uint32_t peer, const struct wire_
         node->step.box_counter <= amnesia->asked[index].counter)
         return false;
     *ret_verdict = GOSSIP_DATAGRAM_ACCEPTED;
-    if (hashes->boot.data != NULL) {
+    if (hashes->boot.data != nullptr) {
         *ret_verdict = amnesia_receive_boot(node, peer, hashes->boot, ret_error);
         if (*ret_error < 0 || *ret_verdict == GOSSIP_DATAGRAM_NO_ROOM)
             return true;
@@ -311,7 +309,7 @@ bool amnesia_receive(struct gossip_node *node, uint32_t peer, const struct wire_
         amnesia->start = START_OVER;
     memcpy(need.author, own(node)->stored.id, GOSSIP_ID_SIZE);
     if (hashes->have > author_have(own(node)))
-        *ret_error = pull_begin(node, peer, &need, 1, NULL, 0);
+        *ret_error = pull_begin(node, peer, &need, 1, nullptr, 0);
     if (*ret_error >= 0 && hashes->entries.size > 0 && author_have(own(node)) > 0 &&
         get_fixed(hashes->entries.data, 8) == author_have(own(node)) &&
         memcmp(hashes->entries.data + 8, author_head(own(node)), sizeof(hash)) != 0)
@@ -353,7 +351,7 @@ enum gossip_verdict amnesia_receive_boot(struct gossip_node *node, uint32_t peer
     struct wire_arena *arena = malloc(sizeof(*arena));
     enum gossip_verdict verdict = GOSSIP_DATAGRAM_ACCEPTED;
 
-    if (arena == NULL)
+    if (arena == nullptr)
         *ret_error = GOSSIP_ERR_NOMEM;
     else
         verdict = judge_boot(node, peer, boot, arena, ret_error);
@@ -504,7 +502,7 @@ void amnesia_check(const struct gossip_node *node, const struct sample *sample)
     size_t count = 0;
 
     assert(amnesia->evidence == 0 || node->lasting.start.was_set_back);
-    for (size_t i = 0; i < amnesia->asked_count && sample->peer != NULL; i++)
+    for (size_t i = 0; i < amnesia->asked_count && sample->peer != nullptr; i++)
         count += amnesia->asked[i].peer == sample->peer->number;
     assert(count <= 1);
 }

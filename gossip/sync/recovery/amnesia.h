@@ -10,12 +10,10 @@
 #include "gossip/gossip.h"
 #include "gossip/sync/recovery/reboot.h"
 
-enum {
-    AMNESIA_ASKED_MAX = 3,
-    /* Boots that a node may have forgotten: one a second for twelve days. A new epoch adds this to
-     * the count of boots, so that a forgotten boot that a peer reports later is no new evidence. */
-    AMNESIA_BOOTS_FORGOTTEN = 1 << 20,
-};
+constexpr int AMNESIA_ASKED_MAX = 3;
+/* Boots that a node may have forgotten: one a second for twelve days. A new epoch adds this to
+ * the count of boots, so that a forgotten boot that a peer reports later is no new evidence. */
+constexpr int AMNESIA_BOOTS_FORGOTTEN = 1 << 20;
 
 /* State of a node that has just started. Its store may have been set back. So it asks its peers
  * what they hold of its own events before it writes new ones. */

@@ -43,7 +43,7 @@ enum gossip_verdict branch_relay_receive_ask(struct gossip_node *node, uint32_t 
     author = authors_get(&node->authors, route.author);
     /* Until a node knows the cut, it may still add events to its branch, and an answer would be
      * incomplete. So we ignore the question, and the owner asks again later. */
-    if (author == NULL || author->proof == NULL || author->stored.cut != route.seq)
+    if (author == nullptr || author->proof == nullptr || author->stored.cut != route.seq)
         return GOSSIP_DATAGRAM_UNASKED;
     if (node->peers.items[peer]->has_left)
         return GOSSIP_DATAGRAM_REFUSED;
@@ -89,7 +89,7 @@ enum gossip_verdict branch_relay_receive(struct gossip_node *node, uint32_t peer
     if (!route_read(&message, &route))
         return GOSSIP_DATAGRAM_MALFORMED;
     author = authors_get(&node->authors, route.author);
-    if (author == NULL || author->proof == NULL)
+    if (author == nullptr || author->proof == nullptr)
         return GOSSIP_DATAGRAM_UNASKED;
     if (memcmp(author->stored.key, node->identity->key, GOSSIP_KEY_SIZE) != 0)
         return pass_on(node, peer, peers_find_key(&node->peers, author->stored.key), MESSAGE_BRANCH,

@@ -9,13 +9,16 @@
 #include "gossip/members/presence.h"
 #include "gossip/state/outbox.h"
 
-enum { DIGITS_SIZE = 8, POSSIBLE = 1, CERTAIN = 2, REPORTED_PERIODS = 10 };
+constexpr int DIGITS_SIZE = 8;
+constexpr int POSSIBLE = 1;
+constexpr int CERTAIN = 2;
+constexpr int REPORTED_PERIODS = 10;
 
 static const char name[] = "forgotten";
 
 bool forgotten_is_in(const struct gossip_meta_record *meta)
 {
-    return strcmp(meta->name, name) == 0 && meta->bytes != NULL;
+    return strcmp(meta->name, name) == 0 && meta->bytes != nullptr;
 }
 
 void forgotten_load(struct gossip_node *node, const struct gossip_meta_record *meta)
@@ -46,7 +49,7 @@ void forgotten_begin(struct gossip_node *node)
 
 int forgotten_save(struct gossip_node *node)
 {
-    struct writer record = {0};
+    struct writer record = {};
     int error;
 
     if (!node->forgotten.is_open)

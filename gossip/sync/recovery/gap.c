@@ -24,27 +24,25 @@
 #include "gossip/sync/progress/receipts.h"
 #include "gossip/sync/send/pages.h"
 
-enum {
-    PACKED_SHARE = 64,
-    /* After a gap opens we wait this long before taking a floor, since another peer may bring the
-     * events. */
-    GRACE_PERIODS = 3,
-    /* The same, if some peer may still have the events. */
-    LONG_GRACE_PERIODS = 8,
-    RETRY_PERIODS_MAX = 300,
-    /* The same if a fork was in the way, which seldom ends without an operator. */
-    FORKED_RETRY_PERIODS_MAX = 3600,
-    /* The time limit for taking a floor, after which we try another peer. Each timeout doubles the
-     * limit for that peer, so a floor of any size arrives in the end. For the only giver, the limit
-     * counts from its last progress. */
-    TAKE_MS = 15 * 60 * 1000,
-    /* The limit after one giver has run out of time, since our own link may be the slow one. */
-    SLOW_TAKE_MS = 8 * TAKE_MS,
-    /* A giver that has begun to send keeps its turn through this much silence. */
-    OUTAGE_PERIODS = 30,
-    /* The pause before the next page, if the last one has used up a member's budget. */
-    BUDGET_PAUSE_MS = 1000,
-};
+constexpr int PACKED_SHARE = 64;
+/* After a gap opens we wait this long before taking a floor, since another peer may bring the
+ * events. */
+constexpr int GRACE_PERIODS = 3;
+/* The same, if some peer may still have the events. */
+constexpr int LONG_GRACE_PERIODS = 8;
+constexpr int RETRY_PERIODS_MAX = 300;
+/* The same if a fork was in the way, which seldom ends without an operator. */
+constexpr int FORKED_RETRY_PERIODS_MAX = 3600;
+/* The time limit for taking a floor, after which we try another peer. Each timeout doubles the
+ * limit for that peer, so a floor of any size arrives in the end. For the only giver, the limit
+ * counts from its last progress. */
+constexpr int TAKE_MS = 15 * 60 * 1000;
+/* The limit after one giver has run out of time, since our own link may be the slow one. */
+constexpr int SLOW_TAKE_MS = 8 * TAKE_MS;
+/* A giver that has begun to send keeps its turn through this much silence. */
+constexpr int OUTAGE_PERIODS = 30;
+/* The pause before the next page, if the last one has used up a member's budget. */
+constexpr int BUDGET_PAUSE_MS = 1000;
 
 /* Our attempt to take the floor of a peer, the "giver". gap_check() asserts that node->floor.stage
  * matches the state of take, that no floor is accepted without a reason, and that pages are fetched
@@ -77,9 +75,9 @@ static int open_gap(struct gossip_node *node, struct peer *peer, uint64_t seq)
 {
     struct holdings *holdings = &peer->holdings;
 
-    if (node->gap == NULL)
+    if (node->gap == nullptr)
         node->gap = calloc(1, sizeof(*node->gap));
-    if (node->gap == NULL)
+    if (node->gap == nullptr)
         return GOSSIP_ERR_NOMEM;
     if (node->gap->due_ms == UINT64_MAX)
         node->gap->due_ms = node->now_ms;
@@ -258,7 +256,7 @@ static void give_up(struct gossip_node *node, enum gossip_gap why)
     uint64_t pause_ms = (node->now_ms - holdings->gap.since_ms) / 4;
 
     take_destroy(node, gap->take);
-    gap->take = NULL;
+    gap->take = nullptr;
     fetch_clear(&gap->fetch);
     roster_clear(&gap->roster);
     gap->due_ms = node->now_ms + node->options.period_ms;
@@ -306,7 +304,7 @@ static int begin(struct gossip_node *node)
 {
     struct gap *gap = node->gap;
     uint64_t grace_ms = have_all_pruned(node) ? 0 : node_periods(node, LONG_GRACE_PERIODS);
-    const struct peer *chosen = NULL;
+    const struct peer *chosen = nullptr;
 
     gap->due_ms = UINT64_MAX;
     for (size_t i = 0; i < node->peers.count; i++) {
@@ -326,10 +324,10 @@ static int begin(struct gossip_node *node)
         receipts_need(node); /* Receipts tell have_all_pruned() which peers keep no events. */
         if (node->now_ms < most(peer->holdings.gap.due_ms, peer->holdings.gap.since_ms + grace_ms))
             continue;
-        if (chosen == NULL || peer->holdings.gap.due_ms < chosen->holdings.gap.due_ms)
+        if (chosen == nullptr || peer->holdings.gap.due_ms < chosen->holdings.gap.due_ms)
             chosen = peer;
     }
-    if (chosen == NULL || node->space.is_read_only || node->space.floor_ms > node->now_ms)
+    if (chosen == nullptr || node->space.is_read_only || node->space.floor_ms > node->now_ms)
         return GOSSIP_OK;
     gap->has_version = false;
     gap->screen = SCREEN_FIRST;
@@ -417,7 +415,7 @@ static int read_departure(struct gossip_node *node, const struct page_item *item
     int error = GOSSIP_OK;
 
     if (!page_read_author(item, &shown) || !members_is_self(node, shown.key) ||
-        shown.last.seal == NULL || shown.last.frame.kind != GOSSIP_EVENT_LEAVE)
+        shown.last.seal == nullptr || shown.last.frame.kind != GOSSIP_EVENT_LEAVE)
         return GOSSIP_OK;
     if (!proving_check(node, shown.key, shown.epoch, &shown.last))
         return GOSSIP_ERR_FORGED;
@@ -466,9 +464,9 @@ static int read_page(struct gossip_node *node, struct gap *gap)
 {
     struct reader page = {gap->fetch.bytes, gap->fetch.size, 0, false};
     enum query_kind kind = gap->fetch.query.kind;
-    struct page_item item = {0};
-    struct query next = {0};
-    struct writer unpacked = {0};
+    struct page_item item = {};
+    struct query next = {};
+    struct writer unpacked = {};
     size_t size = page.size; /* With all items unpacked. */
     uint64_t pause_ms = 0;
     int result = read_version(gap, &page) ? GOSSIP_OK : GOSSIP_ERR_FORGED;
@@ -588,7 +586,7 @@ static void wait_for_giver(struct gossip_node *node, struct gap *gap)
 void gap_progress(const struct gossip_node *node, uint64_t *ret_values, uint64_t *ret_bytes)
 {
     bool is_fetching =
-        floor_is_taking(&node->floor) && node->gap != NULL; /* Not from an archive. */
+        floor_is_taking(&node->floor) && node->gap != nullptr; /* Not from an archive. */
 
     *ret_values = is_fetching ? node->gap->values : 0;
     *ret_bytes = is_fetching ? node->gap->bytes : 0;
@@ -600,7 +598,7 @@ enum gossip_verdict gap_receive_page(struct gossip_node *node, uint32_t peer, st
     struct gap *gap = node->gap;
     enum gossip_verdict verdict;
 
-    if (gap == NULL)
+    if (gap == nullptr)
         return GOSSIP_DATAGRAM_UNASKED;
     verdict = fetch_receive(node, &gap->fetch, peer, message, ret_error);
     if (verdict == GOSSIP_DATAGRAM_ACCEPTED)
@@ -616,9 +614,9 @@ int gap_time(struct gossip_node *node)
     struct gap *gap = node->gap;
     int error = GOSSIP_OK;
 
-    if (gap == NULL)
+    if (gap == nullptr)
         return GOSSIP_OK;
-    if (gap->take == NULL)
+    if (gap->take == nullptr)
         error = gap->due_ms <= node->now_ms ? begin(node) : GOSSIP_OK;
     else if (gap->fetch.state == FETCH_WHOLE && !gap_has_work(node))
         error = settle(node, read_page(node, gap));
@@ -644,16 +642,17 @@ uint64_t gap_deadline(const struct gossip_node *node)
 {
     const struct gap *gap = node->gap;
 
-    if (gap == NULL)
+    if (gap == nullptr)
         return UINT64_MAX;
-    if (gap->take == NULL)
+    if (gap->take == nullptr)
         return gap->due_ms;
     return gap->fetch.state == FETCH_WHOLE ? node->now_ms + 1 : fetch_deadline(&gap->fetch);
 }
 
 bool gap_has_work(const struct gossip_node *node)
 {
-    return node->gap != NULL && node->gap->take != NULL && take_has_work(node, node->gap->take);
+    return node->gap != nullptr && node->gap->take != nullptr &&
+           take_has_work(node, node->gap->take);
 }
 
 /* Whether the floor is still worth its last commit. Another peer may have brought the missing
@@ -673,14 +672,14 @@ static bool is_needed(const struct gossip_node *node, const struct gap *gap)
     }
     for (size_t i = 0; i < gap->take->count && !skips; i++)
         skips = take_skips(node, &gap->take->authors[i]);
-    return skips && node->peers.items[gap->fetch.peer]->end == NULL;
+    return skips && node->peers.items[gap->fetch.peer]->end == nullptr;
 }
 
 struct take *gap_turning(const struct gossip_node *node)
 {
     return gap_has_work(node) && take_turns_next(node->gap->take) && is_needed(node, node->gap)
                ? node->gap->take
-               : NULL;
+               : nullptr;
 }
 
 void gap_postpone(struct gossip_node *node)
@@ -705,7 +704,7 @@ int gap_work(struct gossip_node *node, struct gossip_notice *ret_notice)
 
 void gap_clear(struct gossip_node *node)
 {
-    if (node->gap == NULL)
+    if (node->gap == nullptr)
         return;
     take_destroy(node, node->gap->take);
     fetch_clear(&node->gap->fetch);
@@ -716,18 +715,18 @@ void gap_clear(struct gossip_node *node)
 void gap_check(const struct gossip_node *node, const struct sample *sample)
 {
     const struct gap *gap = node->gap;
-    const struct take *take = gap == NULL ? NULL : gap->take;
+    const struct take *take = gap == nullptr ? nullptr : gap->take;
     enum gossip_gap state =
-        sample->peer == NULL ? GOSSIP_GAP_NONE : sample->peer->holdings.gap.state;
+        sample->peer == nullptr ? GOSSIP_GAP_NONE : sample->peer->holdings.gap.state;
     enum floor_stage stage = FLOOR_RESTING;
 
     assert(state != GOSSIP_GAP_TAKING && state != GOSSIP_GAP_UNABLE);
-    assert(state == GOSSIP_GAP_NONE || gap != NULL);
-    if (take != NULL && take->state != TAKE_AUTHORS)
+    assert(state == GOSSIP_GAP_NONE || gap != nullptr);
+    if (take != nullptr && take->state != TAKE_AUTHORS)
         stage = take->state <= TAKE_KEPT ? FLOOR_FILLING : FLOOR_TURNING;
     assert(node->floor.stage == stage);
-    assert(take == NULL || node->floor.giver->number == gap->fetch.peer);
+    assert(take == nullptr || node->floor.giver->number == gap->fetch.peer);
     assert(stage == FLOOR_RESTING || gap->reason != REASON_NONE);
-    assert(gap == NULL ||
-           (gap->fetch.state != FETCH_IDLE) == (take != NULL && stage != FLOOR_TURNING));
+    assert(gap == nullptr ||
+           (gap->fetch.state != FETCH_IDLE) == (take != nullptr && stage != FLOOR_TURNING));
 }

@@ -12,7 +12,7 @@
 
 /* A round of questions lasts this many timeouts. That allows for a few lost datagrams. In a longer
  * round, our lost events could move to a member that has answered already. */
-enum { ROUND_PATIENCES = 4 };
+constexpr int ROUND_PATIENCES = 4;
 
 unsigned reboot_start(struct gossip_node *node, const struct gossip_node_config *config,
                       bool is_new)
@@ -22,7 +22,7 @@ unsigned reboot_start(struct gossip_node *node, const struct gossip_node_config 
     struct twin_range range;
 
     reboot->pause_ms = node->options.period_ms;
-    if (config->twin == NULL || (node->options.flags & GOSSIP_NEVER_RESTORED) != 0 || is_new ||
+    if (config->twin == nullptr || (node->options.flags & GOSSIP_NEVER_RESTORED) != 0 || is_new ||
         MUSEUM(TRUST_REBOOT))
         return 0;
     reboot->may_lack_events = config->boot_count == 0 || node->lasting.may_lack_events;

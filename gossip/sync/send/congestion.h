@@ -6,15 +6,12 @@
 #ifndef GOSSIP_CONGESTION_H
 #define GOSSIP_CONGESTION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
-enum {
-    WINDOW_LEAST = 4 * 1150,
-    WINDOW_FIRST = 10 * 1150, /* RFC 9002, 7.2. */
-    WINDOW_OPEN = 64000,      /* The first window if the round trip is short. */
-    WINDOW_MOST = 4 << 20,
-};
+constexpr int WINDOW_LEAST = 4 * 1150;
+constexpr int WINDOW_FIRST = 10 * 1150; /* RFC 9002, 7.2. */
+constexpr int WINDOW_OPEN = 64000;      /* The first window if the round trip is short. */
+constexpr int WINDOW_MOST = 4 << 20;
 
 struct congestion {
     uint64_t window;     /* Bytes that may be on their way. */

@@ -27,7 +27,7 @@
 #include "gossip/state/state.h"
 
 /* For an answer of so few parts, neither side need know the rate of the other. */
-enum { FEW_PARTS = 8 };
+constexpr int FEW_PARTS = 8;
 
 /* What a message asks or says. */
 enum forward_step {

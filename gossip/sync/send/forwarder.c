@@ -5,14 +5,12 @@
 
 #include "gossip/base/least.h"
 
-enum {
-    /* A request to pass events on holds for so long. The writer repeats it much sooner. */
-    LEASE_MS = 30000,
-    /* The monitor begins an exchange with a peer at most this often, at a random time in the
-     * spread. */
-    FOLLOW_UP_PAUSE_MS = 2000,
-    FOLLOW_UP_SPREAD_MS = 300,
-};
+/* A request to pass events on holds for so long. The writer repeats it much sooner. */
+constexpr int LEASE_MS = 30000;
+/* The monitor begins an exchange with a peer at most this often, at a random time in the
+ * spread. */
+constexpr int FOLLOW_UP_PAUSE_MS = 2000;
+constexpr int FOLLOW_UP_SPREAD_MS = 300;
 
 static bool is_own_of(const struct gossip_node *node, const struct peer *writer, uint32_t author)
 {
@@ -101,6 +99,6 @@ int forwarder_answer(struct gossip_node *node, struct peer *writer, struct forwa
 
 void forwarder_check(const struct gossip_node *node, const struct sample *sample)
 {
-    assert(sample->peer == NULL || sample->peer->lease.until_ms <= node->now_ms + LEASE_MS);
+    assert(sample->peer == nullptr || sample->peer->lease.until_ms <= node->now_ms + LEASE_MS);
     assert(node->to_pass_on.seq == 0);
 }

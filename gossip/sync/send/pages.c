@@ -15,22 +15,20 @@
 #include "gossip/state/rtt.h"
 #include "gossip/sync/send/flow.h"
 
-enum {
-    WINDOW_MAX = 64,       /* One request names its chunks in a mask of this many bits. */
-    WIDE_WINDOW_MAX = 256, /* The window for large pages, which takes several requests. */
-    WINDOW_MIN = 8,
-    ATTEMPTS_MAX = 20,
-    /* We give up sooner on the first page of a floor: no work is lost yet, and another peer may
-     * answer. */
-    FIRST_ATTEMPTS_MAX = 4,
-    OFFERED_MAX = 4,
-    /* After a peer asks for a page of our floor, we do not prune for this long, so that its pages
-     * fit together. */
-    STILL_PERIODS = 10,
-    /* To write a page costs about as much as to read so many bytes of events. */
-    FLOOR_PAGE_COST = 65536,
-    VALUES_PAGE_COST = 1 << 20,
-};
+constexpr int WINDOW_MAX = 64;       /* One request names its chunks in a mask of this many bits. */
+constexpr int WIDE_WINDOW_MAX = 256; /* The window for large pages, which takes several requests. */
+constexpr int WINDOW_MIN = 8;
+constexpr int ATTEMPTS_MAX = 20;
+/* We give up sooner on the first page of a floor: no work is lost yet, and another peer may
+ * answer. */
+constexpr int FIRST_ATTEMPTS_MAX = 4;
+constexpr int OFFERED_MAX = 4;
+/* After a peer asks for a page of our floor, we do not prune for this long, so that its pages
+ * fit together. */
+constexpr int STILL_PERIODS = 10;
+/* To write a page costs about as much as to read so many bytes of events. */
+constexpr int FLOOR_PAGE_COST = 65536;
+constexpr int VALUES_PAGE_COST = 1 << 20;
 
 struct offered_page {
     uint32_t peer;
@@ -61,7 +59,7 @@ void fetch_start(const struct gossip_node *node, uint32_t peer, struct fetch *fe
 void fetch_clear(struct fetch *fetch)
 {
     free(fetch->bytes);
-    fetch->bytes = NULL;
+    fetch->bytes = nullptr;
     fetch->state = FETCH_IDLE;
     memset(fetch->has, 0, sizeof(fetch->has));
 }
@@ -118,7 +116,7 @@ static int ask_from(struct gossip_node *node, struct fetch *fetch, size_t first,
 
 static int ask(struct gossip_node *node, struct fetch *fetch)
 {
-    size_t count = fetch->bytes == NULL ? WIDE_WINDOW_MAX : chunks_of(fetch->size);
+    size_t count = fetch->bytes == nullptr ? WIDE_WINDOW_MAX : chunks_of(fetch->size);
     size_t first = 0;
     int error;
 
@@ -137,8 +135,8 @@ static int ask(struct gossip_node *node, struct fetch *fetch)
 
 int fetch_time(struct gossip_node *node, struct fetch *fetch)
 {
-    bool is_first =
-        fetch->query.kind == QUERY_AUTHORS && fetch->query.after.size == 0 && fetch->bytes == NULL;
+    bool is_first = fetch->query.kind == QUERY_AUTHORS && fetch->query.after.size == 0 &&
+                    fetch->bytes == nullptr;
     const struct peer *peer;
 
     if (fetch_deadline(fetch) > node->now_ms)
@@ -178,13 +176,13 @@ enum gossip_verdict fetch_receive(struct gossip_node *node, struct fetch *fetch,
     if (fetch->state != FETCH_ASKING || fetch->peer != peer || fetch->request != request ||
         fetch->boot_id != node->peers.items[peer]->boot_id)
         return GOSSIP_DATAGRAM_UNASKED;
-    if (fetch->bytes == NULL) {
+    if (fetch->bytes == nullptr) {
         fetch->bytes = malloc(size);
         fetch->size = size;
         fetch->missing = chunks_of(size);
         memcpy(fetch->hash, hash, PAGE_HASH_SIZE);
     }
-    if (fetch->bytes == NULL)
+    if (fetch->bytes == nullptr)
         return no_room(GOSSIP_ERR_NOMEM, ret_error);
     if (size != fetch->size || memcmp(hash, fetch->hash, PAGE_HASH_SIZE) != 0) {
         fetch->state = FETCH_FAILED; /* The peer has written the page again, and it has changed. */
@@ -243,7 +241,7 @@ int fetch_charge(struct gossip_node *node, const struct fetch *fetch, const stru
 
 void pages_clear(struct gossip_node *node)
 {
-    for (size_t i = 0; node->pages != NULL && i < OFFERED_MAX; i++)
+    for (size_t i = 0; node->pages != nullptr && i < OFFERED_MAX; i++)
         free(node->pages[i].page.data);
     free(node->pages);
 }
@@ -312,7 +310,7 @@ static bool may_ask(const struct gossip_node *node, const struct peer *peer,
                     const struct query *query)
 {
     const struct author *author = query->kind != QUERY_BRANCH || query->after.size == 0
-                                      ? NULL
+                                      ? nullptr
                                       : authors_get(&node->authors, place_author(&query->after));
 
     if (peer->has_left)
@@ -320,7 +318,7 @@ static bool may_ask(const struct gossip_node *node, const struct peer *peer,
     if (query->kind == QUERY_AUTHORS &&
         (holdings_is_too_old(peer) || holdings_must_tell_version(node, peer)))
         return false; /* It could misread our floor, and bring old values back. */
-    return author == NULL ||
+    return author == nullptr ||
            memcmp(author->stored.key, peer->certificate.key, GOSSIP_KEY_SIZE) == 0;
 }
 
@@ -340,9 +338,9 @@ enum gossip_verdict pages_answer(struct gossip_node *node, uint32_t peer, struct
         return GOSSIP_DATAGRAM_REFUSED;
     if (!budget_may_answer(node) || !budget_may_read(node, peer))
         return GOSSIP_DATAGRAM_LIMITED;
-    if (node->pages == NULL)
+    if (node->pages == nullptr)
         node->pages = calloc(OFFERED_MAX, sizeof(*node->pages));
-    if (node->pages == NULL)
+    if (node->pages == nullptr)
         return no_room(GOSSIP_ERR_NOMEM, ret_error);
     offered = place_for(node, peer);
     if (offered->page.size == 0 || offered->peer != peer || offered->request != request) {

@@ -8,7 +8,8 @@
 #include "gossip/format/page.h"
 #include "gossip/state/state.h"
 
-enum { PAGE_CHUNK = 1024, PAGE_HASH_SIZE = 8 };
+constexpr int PAGE_CHUNK = 1024;
+constexpr int PAGE_HASH_SIZE = 8;
 
 enum fetch_state {
     FETCH_IDLE,

@@ -20,12 +20,10 @@
 
 struct gossip_node;
 
-enum {
-    RELAY_GROUPS = 4 * 4 * GOSSIP_ID_SIZE,
-    /* Up to this many peers, pushing to each of them costs no more, and each event arrives one step
-     * sooner. */
-    PUSHED_TO_ALL = 32,
-};
+constexpr int RELAY_GROUPS = 4 * 4 * GOSSIP_ID_SIZE;
+/* Up to this many peers, pushing to each of them costs no more, and each event arrives one step
+ * sooner. */
+constexpr int PUSHED_TO_ALL = 32;
 
 /* The group of other, as own sees it: 4 times the place of the first digit that differs, plus
  * other's digit there. A relay pushes on to the groups of later places. */

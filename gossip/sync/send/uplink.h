@@ -34,17 +34,17 @@
 #include "gossip/state/state.h"
 
 /* The rate of a line of which nothing is known but that a train has found no limit. */
-enum { RATE_WIDE = INT32_MAX };
+constexpr int RATE_WIDE = INT32_MAX;
 
 /* Our guess for such a line, and for a peer that has told no rate. Jitter hides the limit of lines
  * from about 3 Mbit/s on, so greater rates order nobody. */
-enum { UNLIMITED_RATE = 4000000 / 8 };
+constexpr int UNLIMITED_RATE = 4000000 / 8;
 
 /* What a push adds to its events on the line. */
-enum { COPY_OVERHEAD = 320 };
+constexpr int COPY_OVERHEAD = 320;
 
 /* Events that fit two datagrams together are small. */
-enum { SMALL_BYTES = 2048 };
+constexpr int SMALL_BYTES = 2048;
 
 /* A train has found this rate (gauge.h); 0: what it has found is outdated. */
 void uplink_note_gauged(struct gossip_node *node, uint64_t rate);

@@ -11,16 +11,14 @@
 #include "gossip/members/cuts.h"
 #include "gossip/members/members.h"
 
-enum {
-    SEAL_FIELD = 2 + GOSSIP_SIGNATURE_SIZE,
-    LINK_FIELD = 2 + WIRE_LINK_SIZE,
-    PREVIOUS_FIELD = 2 + GOSSIP_HASH_SIZE,
-    INTRODUCTION_FIELD = 3 + (2 + GOSSIP_KEY_SIZE) + (2 + GOSSIP_EPOCH_SIZE),
-    /* Bytes of events that stay in memory from choosing to sending. Larger ones are read again. */
-    KEPT_MAX = 2 * READ_MAX,
-    /* How many bytes before an offer we read to find the last required seal. */
-    SUMMED_MAX = 32768,
-};
+constexpr int SEAL_FIELD = 2 + GOSSIP_SIGNATURE_SIZE;
+constexpr int LINK_FIELD = 2 + WIRE_LINK_SIZE;
+constexpr int PREVIOUS_FIELD = 2 + GOSSIP_HASH_SIZE;
+constexpr int INTRODUCTION_FIELD = 3 + (2 + GOSSIP_KEY_SIZE) + (2 + GOSSIP_EPOCH_SIZE);
+/* Bytes of events that stay in memory from choosing to sending. Larger ones are read again. */
+constexpr int KEPT_MAX = 2 * READ_MAX;
+/* How many bytes before an offer we read to find the last required seal. */
+constexpr int SUMMED_MAX = 32768;
 
 void window_clear(struct window *window)
 {
@@ -41,14 +39,14 @@ static int keep(struct window *window, const struct gossip_event_record *event,
     if (window->kept_bytes + facts->size > KEPT_MAX)
         return GOSSIP_OK;
     writer.data = arena_alloc(&window->kept, facts->size);
-    if (writer.data == NULL)
+    if (writer.data == nullptr)
         return GOSSIP_ERR_NOMEM;
     write_varint(&writer, event->body_size);
     write_bytes(&writer, event->body, event->body_size);
     assert(!writer.failed);
-    if (event->seal != NULL) {
+    if (event->seal != nullptr) {
         facts->seal = arena_copy(&window->kept, event->seal, GOSSIP_SIGNATURE_SIZE);
-        if (facts->seal == NULL)
+        if (facts->seal == nullptr)
             return GOSSIP_ERR_NOMEM;
     }
     facts->bytes = writer.data;
@@ -61,7 +59,7 @@ static int collect(void *context, const struct gossip_record *record)
     struct offer *offer = context;
     const struct gossip_event_record *event = &record->as.event;
     struct event_facts facts = {
-        .delivery = event->delivery, .seq = event->seq, .is_sealed = event->seal != NULL};
+        .delivery = event->delivery, .seq = event->seq, .is_sealed = event->seal != nullptr};
     int error;
 
     facts.body_size = (uint32_t)event->body_size;
@@ -76,7 +74,7 @@ static int collect(void *context, const struct gossip_record *record)
         struct event_facts *wider =
             array_reserve(offer->facts, &offer->capacity, offer->count + 1, sizeof(*wider));
 
-        if (wider == NULL)
+        if (wider == nullptr)
             return GOSSIP_ERR_NOMEM;
         offer->facts = wider;
     }
@@ -91,7 +89,7 @@ int window_add(struct window *window, const struct slice *slice)
         struct slice *slices = array_reserve(window->slices, &window->slice_capacity,
                                              window->slice_count + 1, sizeof(*slices));
 
-        if (slices == NULL)
+        if (slices == nullptr)
             return GOSSIP_ERR_NOMEM;
         window->slices = slices;
     }
@@ -127,7 +125,7 @@ static int offer_witness(struct window *window, struct offer *offer, struct even
     if (result <= 0)
         return result;
     witness = malloc(sizeof(*witness) + half.size);
-    if (witness == NULL)
+    if (witness == nullptr)
         return GOSSIP_ERR_NOMEM;
     memcpy(witness->id, half.id, GOSSIP_HASH_SIZE);
     witness->type = PROOF_HALF_TYPE;
@@ -145,12 +143,12 @@ static int offer_close(struct window *window, struct offer *offer)
 {
     struct gossip_node *node = window->node;
     const struct author *author = node->authors.items[offer->author];
-    struct event_facts *last = offer->count == 0 ? NULL : &offer->facts[offer->count - 1];
+    struct event_facts *last = offer->count == 0 ? nullptr : &offer->facts[offer->count - 1];
     uint8_t link[WIRE_LINK_SIZE];
     bool links;
     int result = 0;
 
-    if (last == NULL || last->is_sealed)
+    if (last == nullptr || last->is_sealed)
         return GOSSIP_OK;
     if (last->seq == author_have(author) || last->seq == author->stored.have)
         result = offer_witness(window, offer, last);
@@ -162,7 +160,7 @@ static int offer_close(struct window *window, struct offer *offer)
     last->is_sealed = true;
     /* All nodes get evictions as records anyway, and a peer that asks for events behind the cut
      * gets the proof in any case (serve.c). */
-    if (author->proof == NULL || author_is_contested(author, offer->want->last) ||
+    if (author->proof == nullptr || author_is_contested(author, offer->want->last) ||
         offer->want->gap_count > 0)
         return GOSSIP_OK;
     return window_add_record(window, author->proof);
@@ -236,7 +234,7 @@ static int offer_begin(struct offer *offer)
     }
     if (first == 1)
         return GOSSIP_OK;
-    if (author->base != NULL && start <= author->stored.floor + 1) {
+    if (author->base != nullptr && start <= author->stored.floor + 1) {
         offer->unsealed = author->base->chain.unsealed_size;
         memcpy(offer->previous, author->base->chain.hash, GOSSIP_HASH_SIZE);
     }
@@ -254,14 +252,14 @@ static int offer_begin(struct offer *offer)
 /* Finds the offer whose next event was delivered first, among the offers that have one. */
 static struct offer *next_offer(struct window *window)
 {
-    struct offer *next = NULL;
+    struct offer *next = nullptr;
 
     for (size_t i = 0; i < window->offer_count; i++) {
         struct offer *offer = &window->offers[i];
 
         if (offer->want->gap_count > 0 || offer->is_passed || offer->chosen == offer->count)
             continue;
-        if (next == NULL ||
+        if (next == nullptr ||
             offer->facts[offer->chosen].delivery < next->facts[next->chosen].delivery)
             next = offer;
     }
@@ -295,7 +293,7 @@ static int choose_one_run(struct window *window)
 {
     struct offer *offer;
 
-    while ((offer = next_offer(window)) != NULL) {
+    while ((offer = next_offer(window)) != nullptr) {
         int error = choose_first_run(window, offer);
 
         if (error < 0 || offer->chosen > 0)
@@ -316,7 +314,7 @@ int window_choose(struct window *window, uint32_t events_max, uint32_t bytes_max
     uint32_t events = 0;
     bool any = false;
 
-    while ((next = next_offer(window)) != NULL) {
+    while ((next = next_offer(window)) != nullptr) {
         if (events == events_max || bytes + next->facts[next->chosen].size > bytes_max) {
             window->more = true;
             break;
@@ -347,7 +345,7 @@ static size_t introduction_size(const struct gossip_node *node, uint32_t author)
         members_certificate(node, node->authors.items[author]->stored.key);
     const struct certificate *issuer = members_issuer_of(node, certificate);
 
-    return INTRODUCTION_FIELD + 3 + certificate->size + (issuer == NULL ? 0 : 3 + issuer->size);
+    return INTRODUCTION_FIELD + 3 + certificate->size + (issuer == nullptr ? 0 : 3 + issuer->size);
 }
 
 /* The run of count events of an offer that begins at start. */
@@ -368,11 +366,11 @@ static int cut_stream(struct window *window, const struct slice *run, uint32_t s
 {
     while (start < end) {
         struct slice slice = *run;
-        uint32_t room = PART_ROOM - (window->route == NULL ? 0 : ROUTE_SIZE);
+        uint32_t room = PART_ROOM - (window->route == nullptr ? 0 : ROUTE_SIZE);
         int error;
 
         slice.offset = start;
-        slice.introduces = start == 0 && run->first == 1 && window->route == NULL;
+        slice.introduces = start == 0 && run->first == 1 && window->route == nullptr;
         if (start == 0)
             room -= PREVIOUS_FIELD;
         if (slice.introduces)
@@ -381,7 +379,7 @@ static int cut_stream(struct window *window, const struct slice *run, uint32_t s
         /* The part with the end of the stream also carries the seal. */
         if (start + slice.data_size == run->size && slice.data_size > room - SEAL_FIELD)
             slice.data_size = room - SEAL_FIELD;
-        _Static_assert(LINK_FIELD <= SEAL_FIELD, "a link has room where a seal has");
+        static_assert(LINK_FIELD <= SEAL_FIELD, "a link has room where a seal has");
         error = window_add(window, &slice);
         if (error < 0)
             return error;

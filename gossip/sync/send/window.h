@@ -10,18 +10,16 @@
 #include "gossip/members/route.h"
 #include "gossip/state/state.h"
 
-enum {
-    /* Bytes of data in a part, less the kind, all other fields of a run, and the longest
-     * varints. */
-    PART_ROOM = GOSSIP_PLAIN_MAX - 80,
-    RECORD_ROOM = GOSSIP_PLAIN_MAX - 64,
-    /* How far the node reads ahead in an author's events: this many events, or this many bytes. */
-    OFFER_EVENTS = GOSSIP_SEAL_EVERY,
-    OFFER_BYTES = 65536,
-    /* After this many bytes read for one answer, the node looks at no further wants. It finishes
-     * what it has begun, so that each answer brings something. */
-    READ_MAX = 2 * GOSSIP_WINDOW_BYTES,
-};
+/* Bytes of data in a part, less the kind, all other fields of a run, and the longest
+ * varints. */
+constexpr int PART_ROOM = GOSSIP_PLAIN_MAX - 80;
+constexpr int RECORD_ROOM = GOSSIP_PLAIN_MAX - 64;
+/* How far the node reads ahead in an author's events: this many events, or this many bytes. */
+constexpr int OFFER_EVENTS = GOSSIP_SEAL_EVERY;
+constexpr int OFFER_BYTES = 65536;
+/* After this many bytes read for one answer, the node looks at no further wants. It finishes
+ * what it has begun, so that each answer brings something. */
+constexpr int READ_MAX = 2 * GOSSIP_WINDOW_BYTES;
 
 /* What is needed of one event to choose and send it. */
 struct event_facts {
