@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 #include "cmd/base/secrets.h"
 #include "cmd/base/signals.h"
 #include "cmd/base/ticker.h"

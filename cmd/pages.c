@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 #include "cmd/base/output.h"
 #include "cmd/server/api/api.h"
 #include "gossip/gossip.h"

@@ -3,9 +3,9 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "cmd/answers/names.h"
-#include "cmd/answers/plain.h"
+#include "cmd/server/answers/plain.h"
 #include "cmd/server/http/listener.h"
+#include "cmd/server/node/health/names.h"
 #include "gossip/library/host.h"
 
 /* As a URL, which terminals let people click. */

@@ -1,5 +1,5 @@
 /* `gossip admit`: let in a node that a replaced or removed key has admitted. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 static const struct command_option options[] = {
     {.name = "cluster",

@@ -1,5 +1,5 @@
 /* Copies the store of a running or a stopped node. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -10,13 +10,13 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cmd/answers/json.h"
-#include "cmd/args/service.h"
+#include "cmd/base/args/service.h"
+#include "cmd/base/directory.h"
 #include "cmd/base/input.h"
 #include "cmd/base/output.h"
 #include "cmd/base/text.h"
-#include "cmd/client/directory.h"
-#include "cmd/client/files.h"
+#include "cmd/server/answers/json.h"
+#include "cmd/verbs/client/files.h"
 #include "cmd/verbs/common/ask.h"
 #include "cmd/verbs/parts/pipe_copy.h"
 

@@ -1,5 +1,5 @@
 /* `gossip bootstrap`: tell a node that there is nobody to wait for. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 const struct command command_bootstrap = {
     .name = "bootstrap",

@@ -1,5 +1,5 @@
 /* `gossip clock`: show the clock: how many events of each author are here. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include "cmd/verbs/common/ask.h"
 

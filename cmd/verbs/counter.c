@@ -1,5 +1,5 @@
 /* `gossip add` and `gossip sum`: counters that are exact across partitions. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include "cmd/verbs/common/keyed.h"
 

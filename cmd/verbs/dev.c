@@ -1,5 +1,5 @@
 /* Runs temporary nodes on loopback. They are removed when the command ends. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include <errno.h>
 #include <poll.h>

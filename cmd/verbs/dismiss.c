@@ -1,5 +1,5 @@
 /* `gossip dismiss`: end the alarms about revoked keys that have signed. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 static const struct command_option options[] = {
     {.name = "cluster",

@@ -1,5 +1,5 @@
 /* `gossip edit`: change a value in an editor. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* `gossip evict`: put out a member whose key is stolen, and cut its events. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include <stddef.h>
 #include <stdio.h>
@@ -7,8 +7,8 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "cmd/base/directory.h"
 #include "cmd/base/input.h"
-#include "cmd/client/directory.h"
 #include "cmd/verbs/common/ask.h"
 #include "gossip/base/crypto.h"
 

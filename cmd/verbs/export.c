@@ -1,5 +1,5 @@
 /* `gossip export`: write events to a file that anybody can verify. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include <stddef.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* `gossip get`: print the value of a key, or all if they conflict. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include <stdio.h>
 #include <string.h>

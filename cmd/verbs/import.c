@@ -1,5 +1,5 @@
 /* `gossip import`: add events from an exported file, or check the file. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -10,16 +10,16 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cmd/answers/advice.h"
-#include "cmd/answers/json.h"
-#include "cmd/answers/names.h"
-#include "cmd/answers/revocations.h"
-#include "cmd/answers/subject.h"
+#include "cmd/base/directory.h"
 #include "cmd/base/input.h"
 #include "cmd/base/output.h"
 #include "cmd/base/text.h"
-#include "cmd/client/directory.h"
-#include "cmd/client/files.h"
+#include "cmd/server/answers/json.h"
+#include "cmd/server/node/health/advice.h"
+#include "cmd/server/node/health/names.h"
+#include "cmd/server/node/health/revocations.h"
+#include "cmd/server/node/health/subject.h"
+#include "cmd/verbs/client/files.h"
 #include "gossip/format/archive.h"
 #include "gossip/library/host.h"
 

@@ -1,5 +1,5 @@
 /* `gossip init` and `gossip join`. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -12,12 +12,12 @@
 
 #include <stddef.h>
 
-#include "cmd/args/defaults.h"
-#include "cmd/answers/json.h"
-#include "cmd/args/rights.h"
+#include "cmd/base/args/defaults.h"
+#include "cmd/base/args/rights.h"
 #include "cmd/base/output.h"
-#include "cmd/client/files.h"
+#include "cmd/server/answers/json.h"
 #include "cmd/server/invite/new_node.h"
+#include "cmd/verbs/client/files.h"
 #include "gossip/format/certificate.h"
 #include "gossip/library/host.h"
 #include "store/base/files.h"

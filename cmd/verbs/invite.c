@@ -1,13 +1,13 @@
 /* `gossip invite`: print a line with which another machine can join. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "cmd/args/amount.h"
-#include "cmd/args/rights.h"
-#include "cmd/client/directory.h"
+#include "cmd/base/args/amount.h"
+#include "cmd/base/args/rights.h"
+#include "cmd/base/directory.h"
 #include "cmd/server/invite/book.h"
 #include "cmd/server/invite/datagrams.h"
 #include "cmd/verbs/common/ask.h"

@@ -1,14 +1,14 @@
 /* `gossip key`: show who the node is: its public key, name and certificate. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include <stddef.h>
 #include <unistd.h>
 
-#include "cmd/answers/json.h"
-#include "cmd/args/rights.h"
+#include "cmd/base/args/rights.h"
 #include "cmd/base/colour.h"
+#include "cmd/base/directory.h"
 #include "cmd/base/output.h"
-#include "cmd/client/directory.h"
+#include "cmd/server/answers/json.h"
 #include "gossip/format/identity.h"
 
 static void add_key(struct text *text, bool colour, const char *label, const uint8_t *key,

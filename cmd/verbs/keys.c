@@ -1,5 +1,5 @@
 /* `gossip keys`: list the keys that have a value. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include <string.h>
 #include <unistd.h>

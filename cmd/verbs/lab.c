@@ -1,5 +1,5 @@
 /* Experiments: plays a script on the simulator or on real processes, or runs nodes by hand. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -10,16 +10,16 @@
 #include <strings.h>
 #include <unistd.h>
 
-#include "cmd/base/allocate.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/base/output.h"
 #include "cmd/base/units.h"
+#include "cmd/lab/base/allocate.h"
 #include "cmd/lab/hand/hand.h"
 #include "cmd/lab/local/stage_local.h"
 #include "cmd/lab/run/ready.h"
 #include "cmd/lab/run/run.h"
 #include "cmd/lab/run/workers.h"
-#include "cmd/sim/script/script_check.h"
+#include "cmd/lab/sim/script/script_check.h"
 #include "cmd/verbs/parts/lab_report.h"
 
 /* The rows of lab_options. */

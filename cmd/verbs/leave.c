@@ -1,12 +1,12 @@
 /* `gossip leave`: take this node out of the cluster, for ever. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <unistd.h>
 
+#include "cmd/base/directory.h"
 #include "cmd/base/now.h"
-#include "cmd/client/directory.h"
 #include "cmd/verbs/common/ask.h"
 #include "gossip/base/least.h"
 

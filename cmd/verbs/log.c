@@ -1,11 +1,11 @@
 /* `gossip log`: show all events, each after its causes. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include <stddef.h>
 #include <string.h>
 
-#include "cmd/args/when.h"
-#include "cmd/picture/export/export.h"
+#include "cmd/base/args/when.h"
+#include "cmd/lab/picture/export/export.h"
 #include "cmd/verbs/common/ask.h"
 #include "cmd/verbs/common/keyed.h"
 #include "gossip/gossip.h"

@@ -1,7 +1,7 @@
 /* `gossip members`: show who takes part, and with which rights. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
-#include "cmd/answers/fields.h"
+#include "cmd/server/answers/fields.h"
 #include "cmd/verbs/common/ask.h"
 
 static const struct command_option members_options[] = {

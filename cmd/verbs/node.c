@@ -1,5 +1,5 @@
 /* What a node does as a process of its own: signals, the service manager and exit codes. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -10,8 +10,8 @@
 
 #include "cmd/base/output.h"
 #include "cmd/base/signals.h"
-#include "cmd/server/node/notify.h"
-#include "cmd/server/node/process.h"
+#include "cmd/server/machine/notify.h"
+#include "cmd/server/machine/process.h"
 #include "cmd/server/server.h"
 
 /* SIGHUP ends the node like SIGTERM, because its terminal has closed. */

@@ -1,5 +1,5 @@
 /* `gossip page`: print the URL of the live page, with its secret. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 const struct command command_page = {
     .name = "page",

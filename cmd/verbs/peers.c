@@ -1,10 +1,10 @@
 /* `gossip peers`: show the other nodes. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#include "cmd/answers/fields.h"
+#include "cmd/server/answers/fields.h"
 #include "cmd/verbs/common/ask.h"
 
 /* A terminal that a program has made for itself tells no width, and counts as a pipe. */

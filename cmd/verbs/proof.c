@@ -1,5 +1,5 @@
 /* Shows proofs that an author has forked, from a node or from a file. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -7,13 +7,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cmd/answers/json.h"
-#include "cmd/answers/plain.h"
-#include "cmd/args/defaults.h"
+#include "cmd/base/args/defaults.h"
+#include "cmd/base/directory.h"
 #include "cmd/base/input.h"
 #include "cmd/base/output.h"
 #include "cmd/base/text.h"
-#include "cmd/client/directory.h"
+#include "cmd/server/answers/json.h"
+#include "cmd/server/answers/plain.h"
 #include "cmd/verbs/common/ask.h"
 #include "gossip/base/crypto.h"
 #include "gossip/format/certificate.h"

@@ -1,10 +1,10 @@
 /* `gossip prune`: remove old events that all members have. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "cmd/args/amount.h"
+#include "cmd/base/args/amount.h"
 #include "cmd/verbs/common/ask.h"
 
 constexpr int DEFAULT_MS = 2000;

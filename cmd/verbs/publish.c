@@ -1,5 +1,5 @@
 /* `gossip publish`: write an event. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include <stddef.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* `gossip put` and `gossip delete`. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* Repairs a node whose store is damaged, missing, or a copy of another node's store. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -10,12 +10,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cmd/answers/advice.h"
-#include "cmd/answers/json.h"
+#include "cmd/base/directory.h"
 #include "cmd/base/output.h"
 #include "cmd/base/text.h"
-#include "cmd/client/directory.h"
-#include "cmd/client/files.h"
+#include "cmd/server/answers/json.h"
+#include "cmd/server/node/health/advice.h"
+#include "cmd/verbs/client/files.h"
 #include "cmd/verbs/common/recover_files.h"
 #include "gossip/base/crypto.h"
 #include "gossip/format/identity.h"

@@ -1,5 +1,5 @@
 /* `gossip relation`: tell whether one event came before another, and why. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 const struct command command_relation = {
     .name = "relation",

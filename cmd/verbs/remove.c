@@ -1,12 +1,12 @@
 /* `gossip remove`: put out members that are gone, and keep what they wrote. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "cmd/args/amount.h"
-#include "cmd/client/directory.h"
+#include "cmd/base/args/amount.h"
+#include "cmd/base/directory.h"
 #include "cmd/verbs/common/ask.h"
 #include "gossip/base/crypto.h"
 

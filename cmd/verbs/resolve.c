@@ -1,11 +1,11 @@
 /* `gossip resolve`: merge the values of a key into one. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/args/when.h"
+#include "cmd/base/args/when.h"
 #include "cmd/base/now.h"
 #include "cmd/verbs/parts/resolve_prefix.h"
 #include "gossip/base/least.h"

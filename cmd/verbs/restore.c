@@ -1,11 +1,11 @@
 /* Puts a backup in the place of a stopped node's store. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include <string.h>
 
-#include "cmd/answers/advice.h"
 #include "cmd/base/input.h"
 #include "cmd/base/json_writer.h"
+#include "cmd/server/node/health/advice.h"
 #include "cmd/verbs/common/recover_files.h"
 #include "cmd/verbs/parts/kept_members.h"
 #include "cmd/verbs/verify.h"

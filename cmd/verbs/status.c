@@ -1,5 +1,5 @@
 /* `gossip status`: say whether the node is well, and what to do if not. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include <stddef.h>
 #include <string.h>

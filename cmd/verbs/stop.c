@@ -1,5 +1,5 @@
 /* `gossip stop`: end a running node. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 const struct command command_stop = {
     .name = "stop",

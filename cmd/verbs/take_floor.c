@@ -1,5 +1,5 @@
 /* `gossip take-floor`: go on without the events that a member has pruned too early. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include "cmd/verbs/common/ask.h"
 

@@ -1,5 +1,5 @@
 /* `gossip top`: show who lags and why, rates and the last events, live. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -8,12 +8,12 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
-#include "cmd/answers/json.h"
 #include "cmd/base/colour.h"
 #include "cmd/base/now.h"
 #include "cmd/base/screen.h"
 #include "cmd/base/signals.h"
-#include "cmd/client/client.h"
+#include "cmd/server/answers/json.h"
+#include "cmd/verbs/client/client.h"
 #include "cmd/verbs/common/ask.h"
 
 constexpr int REDRAW_MS = 1000;

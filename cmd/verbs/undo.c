@@ -1,5 +1,5 @@
 /* `gossip undo`: take back puts and deletes. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include <inttypes.h>
 #include <pthread.h>
@@ -7,11 +7,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/base/allocate.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/base/output.h"
 #include "cmd/base/signals.h"
 #include "cmd/base/ticker.h"
+#include "cmd/lab/base/allocate.h"
 #include "cmd/verbs/common/keyed.h"
 #include "cmd/verbs/common/preview.h"
 #include "cmd/verbs/common/undo_hint.h"

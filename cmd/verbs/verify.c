@@ -9,16 +9,16 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cmd/answers/json.h"
-#include "cmd/answers/names.h"
-#include "cmd/answers/subject.h"
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 #include "cmd/base/colour.h"
+#include "cmd/base/directory.h"
 #include "cmd/base/input.h"
 #include "cmd/base/output.h"
 #include "cmd/base/text.h"
-#include "cmd/client/directory.h"
-#include "cmd/client/files.h"
+#include "cmd/server/answers/json.h"
+#include "cmd/server/node/health/names.h"
+#include "cmd/server/node/health/subject.h"
+#include "cmd/verbs/client/files.h"
 
 /* The report. Faults are printed when they are found, since a damaged store may have many. */
 struct report {

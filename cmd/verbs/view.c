@@ -1,12 +1,12 @@
 /* `gossip view`: print the values under a prefix, and follow their changes. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "cmd/base/output.h"
-#include "cmd/client/cursor_file.h"
+#include "cmd/verbs/client/cursor_file.h"
 #include "cmd/verbs/common/keyed.h"
 #include "cmd/verbs/follow/view_command.h"
 

@@ -1,5 +1,5 @@
 /* `gossip wait`: wait until a node is up, in step, or has certain events. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -9,14 +9,14 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cmd/answers/json.h"
+#include "cmd/base/directory.h"
 #include "cmd/base/now.h"
 #include "cmd/base/output.h"
 #include "cmd/base/text.h"
-#include "cmd/client/client.h"
-#include "cmd/client/directory.h"
-#include "cmd/client/remote.h"
+#include "cmd/server/answers/json.h"
 #include "cmd/server/api/api.h"
+#include "cmd/verbs/client/client.h"
+#include "cmd/verbs/client/remote.h"
 #include "cmd/verbs/common/ask.h"
 #include "gossip/base/least.h"
 #include "gossip/transport.h"

@@ -1,5 +1,5 @@
 /* `gossip watch`: show events as they are delivered. */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include <string.h>
 

@@ -6,7 +6,7 @@
  */
 #include <stdio.h>
 
-#include "cmd/sim/world/world.h"
+#include "cmd/lab/sim/world/world.h"
 #include "tests/benchmarks/node.h"
 
 constexpr int SETTLING_MS = 600000;

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "cmd/sim/world/world.h"
+#include "cmd/lab/sim/world/world.h"
 #include "tests/benchmarks/node.h"
 
 constexpr int LINK_MS = 10;

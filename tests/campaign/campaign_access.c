@@ -5,7 +5,7 @@
 #include <limits.h>
 #include <string.h>
 
-#include "cmd/sim/world/access.h"
+#include "cmd/lab/sim/world/access.h"
 #include "gossip/base/least.h"
 #include "gossip/library/service.h"
 #include "tests/campaign/site.h"

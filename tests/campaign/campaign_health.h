@@ -4,7 +4,7 @@
 #ifndef TESTS_CAMPAIGN_HEALTH_H
 #define TESTS_CAMPAIGN_HEALTH_H
 
-#include "cmd/sim/world/world.h"
+#include "cmd/lab/sim/world/world.h"
 
 /* Lets time pass. If that is an hour, each node must then call the members unheard that were down
  * or split off all the time. Without a copy, no node may ever say that a member runs twice.

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/base/allocate.h"
+#include "cmd/lab/base/allocate.h"
 #include "gossip/base/least.h"
 #include "gossip/format/frame.h"
 

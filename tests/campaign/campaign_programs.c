@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/base/allocate.h"
+#include "cmd/lab/base/allocate.h"
 #include "gossip/library/host.h"
 #include "gossip/library/reads/reader.h"
 #include "gossip/sync/progress/readiness.h"

@@ -10,7 +10,7 @@
 #include <limits.h>
 #include <stdlib.h>
 
-#include "cmd/base/allocate.h"
+#include "cmd/lab/base/allocate.h"
 #include "gossip/base/least.h"
 #include "gossip/library/host.h"
 #include "gossip/members/lacks.h"

@@ -4,8 +4,8 @@
 #ifndef TESTS_CAMPAIGN_STATE_H
 #define TESTS_CAMPAIGN_STATE_H
 
-#include "cmd/sim/checker/checker_state.h"
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/checker/checker_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "tests/campaign/campaign.h"
 
 constexpr int SECOND_MS = 1000;

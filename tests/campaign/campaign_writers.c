@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "cmd/base/allocate.h"
+#include "cmd/lab/base/allocate.h"
 
 constexpr int KEPT = 4;
 

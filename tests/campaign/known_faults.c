@@ -15,7 +15,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/library/host.h"
 #include "gossip/library/service.h"
 #include "gossip/members/absence.h"

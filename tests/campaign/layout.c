@@ -1,6 +1,6 @@
 #include "tests/campaign/layout.h"
 
-#include "cmd/base/allocate.h"
+#include "cmd/lab/base/allocate.h"
 
 const char *layout_name(enum layout_kind kind)
 {

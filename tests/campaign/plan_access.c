@@ -3,7 +3,7 @@
 
 #include <assert.h>
 
-#include "cmd/sim/world/access.h"
+#include "cmd/lab/sim/world/access.h"
 #include "gossip/base/least.h"
 #include "gossip/base/splitmix.h"
 #include "tests/campaign/site.h"

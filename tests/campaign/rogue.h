@@ -7,7 +7,7 @@
 #ifndef GOSSIP_LAB_ROGUE_H
 #define GOSSIP_LAB_ROGUE_H
 
-#include "cmd/sim/world/world.h"
+#include "cmd/lab/sim/world/world.h"
 
 /* For world_options.rogue. It is silent at first. */
 extern const struct rogue_ops rogue_ops;

@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/floors/give.h"
 #include "gossip/library/service.h"
 #include "gossip/members/cuts.h"

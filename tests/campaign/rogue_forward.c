@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/format/ack.h"
 #include "gossip/library/service.h"
 #include "gossip/sync/send/fitness.h"

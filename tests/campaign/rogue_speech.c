@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/base/allocate.h"
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/base/allocate.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/base/bytes.h"
 #include "gossip/library/service.h"
 

@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 
 /* The first byte of a field: its number and its type. */
 constexpr int KEY_BYTES = 1 << 3 | 2;

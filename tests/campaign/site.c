@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/base/allocate.h"
+#include "cmd/lab/base/allocate.h"
 #include "gossip/library/service.h"
 
 constexpr int MINUTE_MS = 60000;

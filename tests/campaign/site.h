@@ -5,8 +5,8 @@
 #ifndef TESTS_CAMPAIGN_SITE_H
 #define TESTS_CAMPAIGN_SITE_H
 
-#include "cmd/sim/world/access.h"
-#include "cmd/sim/world/world.h"
+#include "cmd/lab/sim/world/access.h"
+#include "cmd/lab/sim/world/world.h"
 
 struct site_figures {
     bool is_done; /* All nodes that run have all events. */

@@ -5,7 +5,7 @@
 #ifndef GOSSIP_LAB_SPREADING_H
 #define GOSSIP_LAB_SPREADING_H
 
-#include "cmd/sim/world/world.h"
+#include "cmd/lab/sim/world/world.h"
 #include "tests/campaign/times.h"
 
 enum spreading {

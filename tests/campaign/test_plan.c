@@ -11,7 +11,7 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "cmd/sim/world/trace.h"
+#include "cmd/lab/sim/world/trace.h"
 
 constexpr int SEEDS = 2000;
 

@@ -1,7 +1,7 @@
 /* The local API: its requests, and its answers. */
 #include "tests/cmd/api_world.h"
 
-#include "cmd/args/token.h"
+#include "cmd/base/args/token.h"
 
 static void test_publish(void **)
 {

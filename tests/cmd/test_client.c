@@ -1,7 +1,7 @@
 /* How long a command waits for a node: as long as that lives, where much is to be read. A process
  * of our own stands in for the node, and answers when it has been asked for a sign of life, or
  * never. */
-#include "cmd/client/client.h"
+#include "cmd/verbs/client/client.h"
 
 #include <setjmp.h>
 #include <signal.h>

@@ -14,7 +14,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "cmd/answers/names.h"
+#include "cmd/server/node/health/names.h"
 #include "gossip/base/splitmix.h"
 #include "store/virtual/virtual_operations.h"
 

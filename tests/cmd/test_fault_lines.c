@@ -1,5 +1,5 @@
 /* Faults as they are written, and the request that sets them. */
-#include "cmd/args/fault_lines.h"
+#include "cmd/base/args/fault_lines.h"
 
 #include "tests/cmd/api_world.h"
 

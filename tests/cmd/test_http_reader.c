@@ -1,4 +1,4 @@
-#include "cmd/client/http_reader.h"
+#include "cmd/verbs/client/http_reader.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

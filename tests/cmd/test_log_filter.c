@@ -4,8 +4,8 @@
 
 #include <inttypes.h>
 
-#include "cmd/answers/log_filter.h"
-#include "cmd/args/when.h"
+#include "cmd/base/args/when.h"
+#include "cmd/server/answers/log_filter.h"
 #include "tests/support/property.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))

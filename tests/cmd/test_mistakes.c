@@ -2,7 +2,7 @@
  * Ordinary mistakes at each verb and option of the tables. None may crash, succeed, or
  * show the help. No verb finds a node here, so only the code for wrong usage shows a refusal.
  */
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

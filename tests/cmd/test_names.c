@@ -1,4 +1,4 @@
-#include "cmd/answers/names.h"
+#include "cmd/server/node/health/names.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* Tokens: what is written is read again, and nothing else is. */
-#include "cmd/args/token.h"
+#include "cmd/base/args/token.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

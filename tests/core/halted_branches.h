@@ -4,7 +4,7 @@
 
 #include "tests/core/halted.h"
 
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/clocks/hlc.h"
 #include "gossip/history/branch.h"
 #include "gossip/library/reads/reader.h"

@@ -4,7 +4,7 @@
 
 #include "tests/core/halted.h"
 
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/sync/exchange.h"
 #include "gossip/sync/progress/reports.h"
 #include "gossip/sync/send/flow.h"

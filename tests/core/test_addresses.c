@@ -2,7 +2,7 @@
  * Which addresses a node tries, tells and forgets. Each case tests one condition, in a halted world
  * (halted.h).
  */
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/members/renewals.h"
 #include "gossip/sync/contact/addresses.h"
 #include "gossip/sync/contact/authentication.h"

@@ -2,7 +2,7 @@
  * Who may get in, and who is told a secret. Each case tests one condition, in a halted world
  * (halted.h).
  */
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/members/renewals.h"
 #include "gossip/sync/contact/authentication.h"
 #include "gossip/sync/contact/refuse.h"

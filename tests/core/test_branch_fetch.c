@@ -2,7 +2,7 @@
  * How the owner of a fork fetches branches from its peers. Each case tests one condition, in a
  * halted world (halted.h).
  */
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/clocks/hlc.h"
 #include "gossip/library/reads/reader.h"
 #include "gossip/members/route.h"

@@ -2,7 +2,7 @@
  * When a node has caught up with a peer. Each case tests one condition, in a halted world
  * (halted.h).
  */
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/sync/exchange.h"
 #include "gossip/sync/progress/catch_up.h"
 #include "tests/core/halted.h"

@@ -2,7 +2,7 @@
  * Which answers to an exchange count, and how missing records are found. Each case tests one
  * condition, in a halted world (halted.h).
  */
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/sync/exchange.h"
 #include "gossip/sync/fetch/pull.h"
 #include "tests/core/halted.h"

@@ -2,7 +2,7 @@
  * What a node believes of acks, when it repeats a part, and what a peer can make it hold. Each case
  * tests one condition, in a halted world (halted.h).
  */
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/publish/publish.h"
 #include "gossip/sync/contact/greet.h"
 #include "gossip/sync/send/flow.h"

@@ -2,7 +2,7 @@
  * Who lacks what, and when that is called stuck. Each case tests one condition, in a halted world
  * (halted.h).
  */
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/members/lacks.h"
 #include "gossip/state/rtt.h"
 #include "tests/core/halted.h"

@@ -2,11 +2,11 @@
  * Whether a member is there: the four questions, vouches, and NATs. Each case tests one condition,
  * in a halted world (halted.h).
  */
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/members/presence.h"
+#include "gossip/state/keepalive.h"
 #include "gossip/state/rtt.h"
 #include "gossip/sync/contact/dialer.h"
-#include "gossip/state/keepalive.h"
 #include "gossip/sync/contact/liveness.h"
 #include "gossip/sync/contact/suspicion.h"
 #include "tests/core/halted.h"

@@ -2,7 +2,7 @@
  * Paths that lose large datagrams, and messages in pieces. Each case tests one condition, in a
  * halted world (halted.h).
  */
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/sync/exchange.h"
 #include "tests/core/halted.h"
 #include "tests/core/halted_talk.h"

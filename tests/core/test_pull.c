@@ -2,13 +2,13 @@
  * Which parts count for a pull, and what keeps a pull open. Each case tests one condition, in a
  * halted world (halted.h).
  */
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/world/world_state.h"
+#include "gossip/library/service.h"
 #include "gossip/state/rtt.h"
 #include "gossip/sync/fetch/claims.h"
 #include "gossip/sync/fetch/pull.h"
 #include "gossip/sync/fetch/receive.h"
 #include "gossip/sync/send/serve.h"
-#include "gossip/library/service.h"
 #include "tests/core/halted.h"
 #include "tests/core/halted_talk.h"
 

@@ -12,7 +12,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "cmd/sim/world/remembering.h"
+#include "cmd/lab/sim/world/remembering.h"
 #include "gossip/format/archive.h"
 #include "gossip/format/certificate.h"
 #include "gossip/format/identity.h"

@@ -2,7 +2,7 @@
  * Whether a node has its values: the weight of each peer, and the verdict. Each case tests one
  * condition, in a halted world (halted.h).
  */
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/members/holdings.h"
 #include "gossip/sync/progress/readiness.h"
 #include "tests/core/halted.h"

@@ -2,7 +2,7 @@
  * A node uses no dot twice after a start or a reboot. Each case tests one condition, in a halted
  * world (halted.h).
  */
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/clocks/hlc.h"
 #include "gossip/library/reads/reader.h"
 #include "gossip/members/cuts.h"

@@ -2,7 +2,7 @@
  * What a node believes that members have. Each case tests one condition, in a halted world
  * (halted.h).
  */
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/history/branch.h"
 #include "gossip/members/holdings.h"
 #include "gossip/sync/progress/receipts.h"

@@ -2,9 +2,10 @@
  * A node loses no value when it writes events again after a fork. Each case tests one condition, in
  * a halted world (halted.h).
  */
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/clocks/hlc.h"
 #include "gossip/floors/floor_store.h"
+#include "gossip/floors/prune.h"
 #include "gossip/history/branch.h"
 #include "gossip/history/issued.h"
 #include "gossip/library/reads/reader.h"
@@ -17,7 +18,6 @@
 #include "gossip/publish/stored_branches.h"
 #include "gossip/renewal.h"
 #include "gossip/sync/contact/greet.h"
-#include "gossip/floors/prune.h"
 #include "gossip/values/siblings.h"
 #include "tests/core/counted_reads.h"
 #include "tests/core/halted.h"

@@ -2,7 +2,7 @@
  * What a write or an expiry replaces, and which writes may use the reserve. Each case tests one
  * condition, in a halted world (halted.h).
  */
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/clocks/hlc.h"
 #include "gossip/library/reads/reader.h"
 #include "gossip/publish/lineage.h"

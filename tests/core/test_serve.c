@@ -2,7 +2,7 @@
  * What a node answers to a pull, and the limits of that answer. Each case tests one condition, in a
  * halted world (halted.h).
  */
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/sync/send/flow.h"
 #include "gossip/sync/send/serve.h"
 #include "tests/core/halted.h"

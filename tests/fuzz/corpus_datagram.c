@@ -4,7 +4,7 @@
  *
  *     build-fuzz/tests/fuzz/corpus_datagram tests/corpus/datagram
  */
-#include "cmd/sim/world/world.h"
+#include "cmd/lab/sim/world/world.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -9,9 +9,9 @@
 #include <string.h>
 #include <strings.h>
 
-#include "cmd/sim/script/parameters.h"
-#include "cmd/sim/script/script.h"
-#include "cmd/sim/script/script_check.h"
+#include "cmd/lab/sim/script/parameters.h"
+#include "cmd/lab/sim/script/script.h"
+#include "cmd/lab/sim/script/script_check.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

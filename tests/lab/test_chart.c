@@ -1,5 +1,5 @@
 /* A chart draws its numbers where its axes say. */
-#include "cmd/picture/export/chart.h"
+#include "cmd/lab/picture/export/chart.h"
 
 #include <math.h>
 #include <setjmp.h>

@@ -12,10 +12,10 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "cmd/sim/world/standin.h"
-#include "cmd/sim/world/world.h"
-#include "gossip/format/datagram.h"
+#include "cmd/lab/sim/world/standin.h"
+#include "cmd/lab/sim/world/world.h"
 #include "gossip/clocks/hlc.h"
+#include "gossip/format/datagram.h"
 
 /* ---- What is sound. ---- */
 

@@ -12,8 +12,8 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "cmd/sim/checker/checker_state.h"
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/checker/checker_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/floors/floor_store.h"
 #include "gossip/library/service.h"
 #include "gossip/values/key_index.h"

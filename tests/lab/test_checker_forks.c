@@ -12,7 +12,7 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "cmd/sim/world/standin.h"
+#include "cmd/lab/sim/world/standin.h"
 #include "gossip/format/eviction.h"
 #include "gossip/format/identity.h"
 

@@ -10,11 +10,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cmd/sim/world/standin.h"
-#include "cmd/sim/world/world.h"
+#include "cmd/lab/sim/world/standin.h"
+#include "cmd/lab/sim/world/world.h"
+#include "gossip/clocks/hlc.h"
 #include "gossip/format/event.h"
 #include "gossip/format/frame.h"
-#include "gossip/clocks/hlc.h"
 #include "gossip/format/identity.h"
 
 constexpr int NODES = 2;

@@ -2,7 +2,7 @@
  * The history that clocks are judged by: its sets and counts do what a naive model does, and it
  * tells right clocks from wrong ones.
  */
-#include "cmd/sim/checker/history.h"
+#include "cmd/lab/sim/checker/history.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,10 +1,10 @@
 /*
  * What is judged of a run: journals of runs that went well and of runs that did not, made by hand.
  */
-#include "cmd/sim/judge/figures.h"
-#include "cmd/sim/judge/journal.h"
-#include "cmd/sim/judge/judge.h"
-#include "cmd/sim/script/script.h"
+#include "cmd/lab/sim/judge/figures.h"
+#include "cmd/lab/sim/judge/journal.h"
+#include "cmd/lab/sim/judge/judge.h"
+#include "cmd/lab/sim/script/script.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

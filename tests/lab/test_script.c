@@ -2,13 +2,13 @@
  * Scripts of experiments: what is read of one that fits, and what is said of one that does not, by
  * its line, what was found there and what was expected.
  */
-#include "cmd/args/command.h"
-#include "cmd/base/allocate.h"
+#include "cmd/base/args/command.h"
 #include "cmd/base/text_file.h"
+#include "cmd/lab/base/allocate.h"
 #include "cmd/lab/local/stage_local.h"
-#include "cmd/sim/script/script.h"
-#include "cmd/sim/script/script_check.h"
-#include "cmd/sim/script/script_reader.h"
+#include "cmd/lab/sim/script/script.h"
+#include "cmd/lab/sim/script/script_check.h"
+#include "cmd/lab/sim/script/script_reader.h"
 
 #include <ctype.h>
 #include <inttypes.h>

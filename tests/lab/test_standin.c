@@ -1,4 +1,4 @@
-#include "cmd/sim/world/standin.h"
+#include "cmd/lab/sim/world/standin.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -7,12 +7,12 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "cmd/sim/world/remembering.h"
-#include "gossip/gossip.h"
-#include "gossip/format/identity.h"
+#include "cmd/lab/sim/world/remembering.h"
 #include "gossip/base/splitmix.h"
+#include "gossip/format/identity.h"
+#include "gossip/gossip.h"
 #include "tests/support/property.h"
-#include "transport/virtual.h"
+#include "transport/virtual/virtual.h"
 
 constexpr int CASES = 3000;
 constexpr int DATA_MAX = 300;

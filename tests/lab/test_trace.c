@@ -1,7 +1,7 @@
 /*
  * Trace hashes: that order and boundaries matter, and that they are the same everywhere.
  */
-#include "cmd/sim/world/trace.h"
+#include "cmd/lab/sim/world/trace.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -6,13 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/base/allocate.h"
-#include "cmd/sim/world/standin.h"
-#include "cmd/sim/world/world_state.h"
-#include "gossip/members/cuts.h"
+#include "cmd/lab/base/allocate.h"
+#include "cmd/lab/sim/world/standin.h"
+#include "cmd/lab/sim/world/world_state.h"
+#include "gossip/base/splitmix.h"
 #include "gossip/format/eviction.h"
 #include "gossip/library/service.h"
-#include "gossip/base/splitmix.h"
+#include "gossip/members/cuts.h"
 
 constexpr int SECOND_MS = 1000;
 constexpr int MEET_MS = 10 * SECOND_MS; /* By then all nodes know each other. */

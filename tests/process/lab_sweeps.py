@@ -253,7 +253,7 @@ class SweepTest(labs.LabTest):
 
     def test_commit_is_written(self):
         self.lab("run", self.write("nodes 1\n"))
-        built = re.search('= "(.*)"', self.read("sim/commit.c", os.path.dirname(labs.GOSSIP)))[1]
+        built = re.search('= "(.*)"', self.read("lab/sim/play/commit.c", os.path.dirname(labs.GOSSIP)))[1]
         self.assertEqual(json.loads(self.read("versions.json"))["commit"], built or None)
 
     def test_commit_is_our_own(self):
@@ -261,7 +261,7 @@ class SweepTest(labs.LabTest):
             self.skipTest("there is no git")
         inner = os.path.join(self.place, "inner")
         os.mkdir(inner)
-        script = os.path.join(labs.EXAMPLES, "../../cmd/sim/play/commit.sh")
+        script = os.path.join(labs.EXAMPLES, "../../cmd/lab/sim/play/commit.sh")
 
         def run(*command):
             return subprocess.check_output(command, cwd=self.place, text=True, env={

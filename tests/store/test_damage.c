@@ -18,9 +18,9 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "cmd/sim/world/remembering.h"
-#include "gossip/gossip.h"
+#include "cmd/lab/sim/world/remembering.h"
 #include "gossip/base/splitmix.h"
+#include "gossip/gossip.h"
 #include "store/virtual/virtual_disk.h"
 
 constexpr int EVENTS = 6;

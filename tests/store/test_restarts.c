@@ -5,7 +5,7 @@
  * is found, no epoch opened, the clock does not grow, and the next event has the next seq. And a
  * start reads as much of a large store as of a small one (D23).
  */
-#include "cmd/sim/world/world.h"
+#include "cmd/lab/sim/world/world.h"
 #include "gossip/limits.h"
 #include "store/virtual/virtual_disk.h"
 

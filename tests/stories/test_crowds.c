@@ -1,7 +1,7 @@
 /*
  * Many nodes that all write, and near nodes behind NATs. All join the first node.
  */
-#include "cmd/answers/problems.h"
+#include "cmd/server/node/health/problems.h"
 #include "gossip/library/admin/own_records.h"
 #include "gossip/library/host.h"
 #include "gossip/state/targets.h"

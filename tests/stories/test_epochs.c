@@ -12,8 +12,8 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "cmd/answers/causes.h"
-#include "cmd/answers/verdict.h"
+#include "cmd/server/node/health/causes.h"
+#include "cmd/server/node/health/verdict.h"
 #include "gossip/library/handle.h"
 #include "gossip/library/host.h"
 #include "gossip/library/service.h"

@@ -10,7 +10,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/format/eviction.h"
 #include "gossip/format/identity.h"
 #include "gossip/library/service.h"

@@ -14,9 +14,9 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "cmd/sim/world/world_state.h"
-#include "gossip/format/archive.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/base/bytes.h"
+#include "gossip/format/archive.h"
 #include "gossip/format/eviction.h"
 #include "gossip/format/proof.h"
 #include "gossip/library/service.h"

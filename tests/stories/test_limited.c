@@ -11,7 +11,7 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/floors/prune.h"
 #include "gossip/history/coverage.h"
 #include "gossip/library/admin/own_records.h"

@@ -15,7 +15,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "cmd/sim/world/standin.h"
+#include "cmd/lab/sim/world/standin.h"
 #include "gossip/base/bytes.h"
 #include "gossip/library/service.h"
 

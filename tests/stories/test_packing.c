@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <cmocka.h>
 
-#include "cmd/sim/world/trace.h"
+#include "cmd/lab/sim/world/trace.h"
 #include "gossip/base/least.h"
 #include "gossip/floors/repack.h"
 #include "gossip/library/lifecycle.h"
@@ -18,8 +18,8 @@
 #include "gossip/membership.h"
 #include "store/virtual/virtual_operations.h"
 #include "tests/campaign/campaign.h"
-#include "tests/support/story.h"
 #include "tests/support/former.h"
+#include "tests/support/story.h"
 
 #define OK(call) assert_int_equal(call, GOSSIP_OK)
 

@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "cmd/base/text.h"
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/library/handle.h"
 
 enum { OFFICE, SHOP, MANY = 6 };

@@ -16,7 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/base/bytes.h"
 #include "gossip/format/eviction.h"
 #include "gossip/library/admin/own_records.h"

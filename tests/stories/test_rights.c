@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/membership.h"
 
 enum { OFFICE, LOST, OTHER };

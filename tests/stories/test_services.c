@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/library/reads/reader.h"
 #include "gossip/membership.h"
 #include "gossip/values/key_index.h"

@@ -10,7 +10,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/library/service.h"
 #include "gossip/state/state.h"
 #include "gossip/sync/send/uplink.h"

@@ -15,10 +15,10 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "cmd/sim/world/standin.h"
-#include "cmd/sim/world/world_state.h"
-#include "gossip/sync/recovery/amnesia.h"
+#include "cmd/lab/sim/world/standin.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/format/datagram.h"
+#include "gossip/sync/recovery/amnesia.h"
 
 constexpr int RESTARTS = 2000;
 

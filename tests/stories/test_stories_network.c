@@ -13,12 +13,12 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "cmd/sim/world/world_state.h"
-#include "gossip/state/contexts.h"
-#include "gossip/format/event.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/clocks/hlc.h"
+#include "gossip/format/event.h"
 #include "gossip/format/identity.h"
 #include "gossip/library/service.h"
+#include "gossip/state/contexts.h"
 
 #define YEAR_MS  (365 * 24 * INT64_C(3600000))
 #define BEGAN_MS INT64_C(1800000000000) /* What the wall clocks of a world begin with. */

@@ -12,7 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/format/salvaged.h"
 #include "gossip/library/service.h"
 #include "gossip/members/holdings.h"

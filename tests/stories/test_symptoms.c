@@ -10,8 +10,8 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "cmd/answers/problems.h"
-#include "cmd/answers/shortage.h"
+#include "cmd/server/node/health/problems.h"
+#include "cmd/server/node/health/shortage.h"
 #include "gossip/format/datagram.h"
 #include "gossip/library/host.h"
 

@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/sim/checker/checker_state.h"
+#include "cmd/lab/sim/checker/checker_state.h"
 #include "gossip/base/least.h"
 #include "gossip/base/splitmix.h"
 #include "gossip/floors/prune.h"

@@ -15,7 +15,7 @@
 #include <malloc.h>
 #include <stdlib.h>
 
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "tests/campaign/campaign_writers.h"
 
 constexpr int DAY_MS = 10 * STORY_SECOND_MS;

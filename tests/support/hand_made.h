@@ -8,7 +8,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "cmd/sim/world/trace.h"
+#include "cmd/lab/sim/world/trace.h"
 #include "gossip/base/bytes.h"
 #include "gossip/format/frame.h"
 #include "gossip/gossip.h"

@@ -6,7 +6,7 @@
 #include <sodium.h>
 #include <string.h>
 
-#include "cmd/base/allocate.h"
+#include "cmd/lab/base/allocate.h"
 
 constexpr int LARGE = 1024;
 constexpr int ANSWERS_MAX = 256;

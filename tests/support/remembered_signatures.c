@@ -3,8 +3,8 @@
  * that. The linker puts this in front of libsodium (--wrap). An answer is used again only for the
  * very same bytes, so a flipped bit is noticed as ever. One thread only.
  *
- * cmd/sim/world/remembering.h does the same for the nodes of a world. But it does not reach nodes
- * that a test makes itself, nor functions such as gossip_recover().
+ * cmd/lab/sim/world/remembering.h does the same for the nodes of a world. But it does not reach
+ * nodes that a test makes itself, nor functions such as gossip_recover().
  */
 #include <sodium.h>
 #include <string.h>

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "cmd/sim/world/world.h"
+#include "cmd/lab/sim/world/world.h"
 
 /* A world chooses its cryptography and its disks by the seed's remainder. That stays the same. */
 constexpr int SHIFT_SEEDS = 2520;

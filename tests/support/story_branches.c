@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "cmd/sim/world/world_state.h"
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/retention.h"
 
 void story_puts_at(struct world *world, unsigned node, const char *key)

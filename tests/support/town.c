@@ -10,11 +10,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/sim/world/standin.h"
-#include "gossip/format/datagram.h"
-#include "gossip/state/digest.h"
-#include "gossip/format/frame.h"
+#include "cmd/lab/sim/world/standin.h"
 #include "gossip/clocks/hlc.h"
+#include "gossip/format/datagram.h"
+#include "gossip/format/frame.h"
+#include "gossip/state/digest.h"
 
 /* ---- Saves. ---- */
 

@@ -8,7 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "cmd/sim/checker/checker.h"
+#include "cmd/lab/sim/checker/checker.h"
 #include "tests/support/hand_made.h"
 
 constexpr int TOWN_NODES = 3;

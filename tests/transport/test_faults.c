@@ -1,5 +1,5 @@
 /* Faults around a transport: a clock of our own, and a transport that does what it is told. */
-#include "transport/faults.h"
+#include "transport/faults/faults.h"
 
 #include <poll.h>
 #include <setjmp.h>

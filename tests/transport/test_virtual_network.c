@@ -1,4 +1,4 @@
-#include "transport/virtual.h"
+#include "transport/virtual/virtual.h"
 
 #include <limits.h>
 #include <setjmp.h>

@@ -32,6 +32,7 @@ scripts = {
 rules = {
   'arrows': [],
   'border': [],
+  'listed': [],
   'core_symbols': [gossip_static],
   'layers': [meson.project_build_root()],
   'circles': [meson.project_build_root()],

@@ -14,11 +14,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cmd/base/allocate.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/base/units.h"
-#include "cmd/sim/play/lines.h"
-#include "cmd/sim/script/script_check.h"
+#include "cmd/lab/base/allocate.h"
+#include "cmd/lab/sim/play/lines.h"
+#include "cmd/lab/sim/script/script_check.h"
 
 /* ---- The script. ---- */
 

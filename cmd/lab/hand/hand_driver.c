@@ -13,8 +13,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "cmd/sim/judge/judge.h"
-#include "cmd/base/allocate.h"
+#include "cmd/lab/base/allocate.h"
+#include "cmd/lab/sim/judge/judge.h"
 #include "store/base/explanation.h"
 
 constexpr int LOOK_MS = 1000;

@@ -9,7 +9,7 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-#include "cmd/base/allocate.h"
+#include "cmd/lab/base/allocate.h"
 
 void hand_drop_guest(struct hand *hand, unsigned number)
 {

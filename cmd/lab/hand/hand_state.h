@@ -4,9 +4,9 @@
 #ifndef GOSSIP_LAB_HAND_STATE_H
 #define GOSSIP_LAB_HAND_STATE_H
 
-#include "cmd/client/directory.h"
+#include "cmd/base/directory.h"
 #include "cmd/lab/hand/hand.h"
-#include "cmd/sim/play/play.h"
+#include "cmd/lab/sim/play/play.h"
 
 #include <stddef.h>
 #include <stdint.h>

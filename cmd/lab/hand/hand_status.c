@@ -2,7 +2,7 @@
 #include "cmd/base/json_writer.h"
 #include "cmd/base/units.h"
 #include "cmd/lab/hand/hand_state.h"
-#include "cmd/sim/play/lines.h"
+#include "cmd/lab/sim/play/lines.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -8,8 +8,8 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "cmd/base/allocate.h"
 #include "cmd/base/output.h"
+#include "cmd/lab/base/allocate.h"
 
 bool hand_send(int socket, const void *data, size_t size)
 {

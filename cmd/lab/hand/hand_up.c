@@ -13,9 +13,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cmd/base/allocate.h"
 #include "cmd/base/child.h"
 #include "cmd/base/kernel.h"
+#include "cmd/lab/base/allocate.h"
 
 constexpr int END_MS = 10000;
 

@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/base/allocate.h"
-#include "cmd/sim/play/run_record.h"
-#include "cmd/sim/world/world.h"
+#include "cmd/lab/base/allocate.h"
+#include "cmd/lab/sim/play/run_record.h"
+#include "cmd/lab/sim/world/world.h"
 #include "gossip/base/options.h"
 #include "store/virtual/virtual_disk.h"
 

@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cmd/base/allocate.h"
+#include "cmd/lab/base/allocate.h"
 
 static bool copy_file(int from, int to)
 {

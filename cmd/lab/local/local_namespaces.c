@@ -24,8 +24,8 @@
 #include <sys/mount.h>
 #include <unistd.h>
 
-#include "cmd/base/allocate.h"
 #include "cmd/base/child.h"
+#include "cmd/lab/base/allocate.h"
 
 constexpr int PPM = 1000000;
 constexpr int NAT_PORT_FIRST = 20000;

@@ -14,8 +14,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cmd/base/allocate.h"
 #include "cmd/base/child.h"
+#include "cmd/lab/base/allocate.h"
 
 #define PREFIX "gossip-lab"
 #define LOCK   ".lock" /* No node can have this name. */

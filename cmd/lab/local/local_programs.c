@@ -10,11 +10,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cmd/base/allocate.h"
 #include "cmd/base/child.h"
 #include "cmd/base/now.h"
+#include "cmd/lab/base/allocate.h"
+#include "cmd/lab/sim/script/topology.h"
 #include "cmd/server/node/options.h"
-#include "cmd/sim/script/topology.h"
 
 constexpr int JOINS = 2;
 constexpr int COMMAND_MS = 60000;

@@ -4,10 +4,10 @@
 #ifndef GOSSIP_LAB_LOCAL_STATE_H
 #define GOSSIP_LAB_LOCAL_STATE_H
 
-#include "cmd/client/client.h"
-#include "cmd/client/directory.h"
+#include "cmd/base/directory.h"
 #include "cmd/lab/local/stage_local.h"
-#include "cmd/sim/play/stage.h"
+#include "cmd/lab/sim/play/stage.h"
+#include "cmd/verbs/client/client.h"
 
 #include <signal.h>
 #include <stddef.h>

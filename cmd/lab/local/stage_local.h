@@ -4,7 +4,7 @@
 #ifndef CMD_STAGE_LOCAL_H
 #define CMD_STAGE_LOCAL_H
 
-#include "cmd/sim/play/stage.h"
+#include "cmd/lab/sim/play/stage.h"
 
 /* Processes of this program on 127.77.1.1, 127.77.1.2 and so on, with their files in a temporary
  * directory. SIGINT, SIGTERM and SIGHUP end the run; they are blocked until the stage is closed. */

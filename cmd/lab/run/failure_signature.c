@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/base/allocate.h"
-#include "cmd/sim/script/wiring.h"
+#include "cmd/lab/base/allocate.h"
+#include "cmd/lab/sim/script/wiring.h"
 
 enum setting { SETTING_DISK, SETTING_SKEW, SETTING_DRIFT, SETTINGS };
 

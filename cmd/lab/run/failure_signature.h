@@ -5,7 +5,7 @@
 #ifndef GOSSIP_LAB_FAILURE_SIGNATURE_H
 #define GOSSIP_LAB_FAILURE_SIGNATURE_H
 
-#include "cmd/sim/play/play.h"
+#include "cmd/lab/sim/play/play.h"
 
 /* check is a failed check of the run of script that journal tells of. script is lent. */
 struct failure_signature *failure_signature_take(const struct script *script,

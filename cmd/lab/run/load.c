@@ -9,7 +9,7 @@
 #include "cmd/base/text.h"
 #include "cmd/base/text_file.h"
 #include "cmd/lab/run/ready.h"
-#include "cmd/sim/script/script_check.h"
+#include "cmd/lab/sim/script/script_check.h"
 
 const struct ready_script *ready_find(const char *name)
 {

@@ -5,7 +5,7 @@
 #ifndef GOSSIP_LAB_REDUCE_H
 #define GOSSIP_LAB_REDUCE_H
 
-#include "cmd/sim/play/report.h"
+#include "cmd/lab/sim/play/report.h"
 
 /* Called with a line of text after each step. May be NULL. */
 typedef void reduce_progress(void *context, const char *line);

@@ -7,10 +7,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cmd/base/allocate.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/base/output.h"
-#include "cmd/sim/play/lines.h"
+#include "cmd/lab/base/allocate.h"
+#include "cmd/lab/sim/play/lines.h"
 
 /* ---- One run. ---- */
 

@@ -7,9 +7,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cmd/base/allocate.h"
 #include "cmd/base/child.h"
 #include "cmd/base/output.h"
+#include "cmd/lab/base/allocate.h"
 #include "cmd/lab/run/workers.h"
 
 /* Which run is next. Of n workers, each plays every nth. */

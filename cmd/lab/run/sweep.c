@@ -6,11 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/base/allocate.h"
 #include "cmd/base/exit.h"
 #include "cmd/base/units.h"
+#include "cmd/lab/base/allocate.h"
+#include "cmd/lab/picture/export/csv.h"
 #include "cmd/lab/run/formula.h"
-#include "cmd/picture/export/csv.h"
 
 enum quantity {
     CONVERGENCE,

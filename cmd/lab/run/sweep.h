@@ -4,9 +4,9 @@
 #ifndef GOSSIP_LAB_SWEEP_H
 #define GOSSIP_LAB_SWEEP_H
 
-#include "cmd/picture/export/chart.h"
-#include "cmd/sim/judge/figures.h"
-#include "cmd/sim/script/parameters.h"
+#include "cmd/lab/picture/export/chart.h"
+#include "cmd/lab/sim/judge/figures.h"
+#include "cmd/lab/sim/script/parameters.h"
 
 #define SWEEP_MEASURES                                                                             \
     "passed convergence_ms p50_ms p95_ms max_ms gap_ms events deliveries datagrams bytes "         \

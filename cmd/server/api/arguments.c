@@ -5,7 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "cmd/args/nearest.h"
+#include "cmd/base/args/nearest.h"
 #include "cmd/base/units.h"
 
 constexpr int NAME_SHOWN = 64;

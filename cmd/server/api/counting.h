@@ -6,7 +6,7 @@
 #ifndef CMD_API_COUNTING_H
 #define CMD_API_COUNTING_H
 
-#include "cmd/answers/subject.h"
+#include "cmd/server/node/health/subject.h"
 
 /* All zero: nobody has asked yet. */
 struct counting {

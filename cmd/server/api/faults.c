@@ -3,8 +3,8 @@
 
 #include <stdlib.h>
 
-#include "cmd/answers/json.h"
-#include "cmd/args/fault_lines.h"
+#include "cmd/base/args/fault_lines.h"
+#include "cmd/server/answers/json.h"
 #include "gossip/format/event.h"
 #include "gossip/library/host.h"
 

@@ -1,8 +1,8 @@
 /* /healthz, /readyz and /v1/problems, for programs that start and watch processes. */
 #include "cmd/server/api/state.h"
 
-#include "cmd/answers/problems.h"
 #include "cmd/base/json_writer.h"
+#include "cmd/server/node/health/problems.h"
 
 /* Unless it is well, the body has the reason. */
 static void answer(struct api_response *response, bool is_well, const char *word)

@@ -1,8 +1,8 @@
 /* GET /v1/history: the stored puts and deletes of one key. */
 #include "cmd/server/api/stream.h"
 
-#include "cmd/answers/json.h"
 #include "cmd/base/json_writer.h"
+#include "cmd/server/answers/json.h"
 #include "gossip/library/host.h"
 
 struct history_stream {

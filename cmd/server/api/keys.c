@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/answers/json.h"
 #include "cmd/base/json_writer.h"
+#include "cmd/server/answers/json.h"
 #include "gossip/library/host.h"
 
 struct keys {

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/answers/health.h"
+#include "cmd/server/node/health/health.h"
 #include "gossip/format/frame.h"
 #include "gossip/library/host.h"
 

@@ -5,7 +5,7 @@
 #ifndef CMD_API_LAG_H
 #define CMD_API_LAG_H
 
-#include "cmd/answers/health.h"
+#include "cmd/server/node/health/health.h"
 
 /* How much a member needs attention; the worst comes first. */
 enum lag_level { LAG_BAD, LAG_UNSURE, LAG_GOOD, LAG_GONE };

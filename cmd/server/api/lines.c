@@ -9,9 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/answers/json.h"
-#include "cmd/answers/names.h"
+#include "cmd/server/answers/json.h"
 #include "cmd/server/api/batch.h"
+#include "cmd/server/node/health/names.h"
 #include "gossip/library/host.h"
 
 struct api_lines {

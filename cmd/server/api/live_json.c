@@ -3,9 +3,9 @@
 
 #include <string.h>
 
-#include "cmd/answers/verdict.h"
 #include "cmd/base/json_fields.h"
 #include "cmd/base/json_writer.h"
+#include "cmd/server/node/health/verdict.h"
 
 static void add_problems(const struct subject *subject, struct text *text)
 {

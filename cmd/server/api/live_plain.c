@@ -5,11 +5,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cmd/answers/plain.h"
-#include "cmd/answers/problems.h"
-#include "cmd/answers/verdict.h"
 #include "cmd/base/colour.h"
 #include "cmd/base/units.h"
+#include "cmd/server/answers/plain.h"
+#include "cmd/server/node/health/problems.h"
+#include "cmd/server/node/health/verdict.h"
 
 constexpr int STATE_WIDTH = 9;
 constexpr int CELL_SIZE = 128;

@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/answers/json.h"
-#include "cmd/answers/log_search.h"
-#include "cmd/args/when.h"
+#include "cmd/base/args/when.h"
 #include "cmd/base/now.h"
+#include "cmd/server/answers/json.h"
+#include "cmd/server/answers/log_search.h"
 #include "gossip/library/host.h"
 
 struct log_stream {

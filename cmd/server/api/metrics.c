@@ -6,12 +6,12 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "cmd/answers/fields.h"
-#include "cmd/answers/health.h"
-#include "cmd/answers/problems.h"
-#include "cmd/client/directory.h"
+#include "cmd/base/directory.h"
+#include "cmd/server/answers/fields.h"
 #include "cmd/server/api/exposition.h"
-#include "cmd/server/node/process.h"
+#include "cmd/server/machine/process.h"
+#include "cmd/server/node/health/health.h"
+#include "cmd/server/node/health/problems.h"
 #include "cmd/server/node/turns.h"
 #include "gossip/base/hex.h"
 #include "gossip/base/least.h"

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/answers/names.h"
+#include "cmd/server/node/health/names.h"
 #include "gossip/format/token.h"
 
 constexpr int NAMES_MAX = 16384;

@@ -17,7 +17,7 @@ constexpr size_t SECRET_DIGITS = 2 * SECRET_SIZE;
 constexpr size_t NAME_DIGITS = 16;
 constexpr unsigned COOKIE_S = 30 * 24 * 3600;
 
-/* Made of the files in page/ and in cmd/picture/page/. */
+/* Made of the files in page/ and in cmd/lab/picture/page/. */
 extern const char live_html[];
 extern const char live_style[];
 extern const char live_script[];

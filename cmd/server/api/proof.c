@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "cmd/answers/json.h"
+#include "cmd/server/answers/json.h"
 #include "gossip/base/hex.h"
 
 /* Reads the next proof whose id begins with digits. Start with *index = 0. Returns 1, 0 at the end,

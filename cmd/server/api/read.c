@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cmd/answers/names.h"
+#include "cmd/server/node/health/names.h"
 #include "gossip/format/frame.h"
 
 #define KNOWN_AUTHORS "`gossip clock` shows the authors that are known"

@@ -3,9 +3,9 @@
 
 #include <inttypes.h>
 
-#include "cmd/answers/advice.h"
-#include "cmd/answers/json.h"
+#include "cmd/server/answers/json.h"
 #include "cmd/server/api/state.h"
+#include "cmd/server/node/health/advice.h"
 #include "gossip/library/host.h"
 
 constexpr int NAMED_MAX = 3;

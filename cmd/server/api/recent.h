@@ -5,7 +5,7 @@
 #ifndef CMD_API_RECENT_H
 #define CMD_API_RECENT_H
 
-#include "cmd/answers/subject.h"
+#include "cmd/server/node/health/subject.h"
 
 constexpr int RECENT_READ_MAX = 100; /* Events that one update reads. */
 constexpr int RECENT_KEPT = 512;     /* Enough for a reader that has missed four updates. */

@@ -1,11 +1,11 @@
 /* Waits until members have the revocations of this node, and dismisses alarms. */
-#include "cmd/answers/advice.h"
-#include "cmd/answers/revocations.h"
+#include "cmd/server/node/health/advice.h"
+#include "cmd/server/node/health/revocations.h"
 
 #include <string.h>
 
-#include "cmd/answers/json.h"
 #include "cmd/base/json_writer.h"
+#include "cmd/server/answers/json.h"
 #include "cmd/server/api/state.h"
 #include "cmd/server/api/wait.h"
 #include "gossip/library/host.h"

@@ -4,10 +4,10 @@
 
 #include <inttypes.h>
 
-#include "cmd/answers/members.h"
 #include "cmd/base/full_disk.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/server/api/wait.h"
+#include "cmd/server/node/health/members.h"
 #include "gossip/library/host.h"
 
 constexpr int FETCHING_MS = 2000;

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "cmd/answers/json.h"
 #include "cmd/base/json_writer.h"
+#include "cmd/server/answers/json.h"
 #include "gossip/library/host.h"
 
 #define USE_BACKUP "read the old values with `gossip view --backup FILE`"

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/answers/json.h"
+#include "cmd/server/answers/json.h"
 #include "cmd/server/api/batch.h"
 #include "gossip/library/host.h"
 

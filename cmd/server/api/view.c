@@ -3,9 +3,9 @@
 
 #include <string.h>
 
-#include "cmd/answers/json.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/base/now.h"
+#include "cmd/server/answers/json.h"
 #include "cmd/server/api/shared_lines.h"
 #include "gossip/library/host.h"
 #include "gossip/view.h"

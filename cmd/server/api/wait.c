@@ -4,11 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/answers/health.h"
-#include "cmd/answers/json.h"
-#include "cmd/answers/members.h"
 #include "cmd/base/json_writer.h"
+#include "cmd/server/answers/json.h"
 #include "cmd/server/api/state.h"
+#include "cmd/server/node/health/health.h"
+#include "cmd/server/node/health/members.h"
 #include "gossip/base/splitmix.h"
 #include "gossip/library/host.h"
 

@@ -5,9 +5,9 @@
 #ifndef CMD_API_WAIT_H
 #define CMD_API_WAIT_H
 
-#include "cmd/answers/subject.h"
-#include "cmd/args/token.h"
+#include "cmd/base/args/token.h"
 #include "cmd/server/api/api.h"
+#include "cmd/server/node/health/subject.h"
 
 constexpr int API_WAIT_LAST_MS = 24 * 3600 * 1000;
 

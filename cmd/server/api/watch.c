@@ -9,11 +9,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/answers/json.h"
-#include "cmd/answers/log_filter.h"
-#include "cmd/args/token.h"
+#include "cmd/base/args/token.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/base/now.h"
+#include "cmd/server/answers/json.h"
+#include "cmd/server/answers/log_filter.h"
 #include "cmd/server/api/shared_lines.h"
 #include "gossip/library/host.h"
 

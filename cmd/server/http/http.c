@@ -11,7 +11,7 @@
 
 #include "cmd/base/now.h"
 #include "cmd/server/http/http_state.h"
-#include "cmd/server/node/process.h"
+#include "cmd/server/machine/process.h"
 #include "gossip/base/least.h"
 
 /* We close a connection that is silent for so long. Streams have no such limit, since

@@ -4,7 +4,7 @@
 #ifndef CMD_LISTENER_H
 #define CMD_LISTENER_H
 
-#include "cmd/client/directory.h"
+#include "cmd/base/directory.h"
 
 /* INVALID, with a complaint, if something else has the socket's name. */
 int listener_check(const struct directory *directory);

@@ -5,7 +5,7 @@
 #ifndef CMD_INVITE_BOOK_H
 #define CMD_INVITE_BOOK_H
 
-#include "cmd/client/directory.h"
+#include "cmd/base/directory.h"
 #include "cmd/server/invite/datagrams.h"
 
 constexpr int INVITATIONS_MAX = 256;

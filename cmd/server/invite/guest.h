@@ -4,7 +4,7 @@
 #ifndef CMD_INVITE_GUEST_H
 #define CMD_INVITE_GUEST_H
 
-#include "cmd/client/directory.h"
+#include "cmd/base/directory.h"
 #include "cmd/server/invite/datagrams.h"
 #include "cmd/server/websocket/proxy.h"
 

@@ -13,11 +13,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cmd/answers/subject.h"
 #include "cmd/base/full_disk.h"
 #include "cmd/base/journal.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/base/text.h"
+#include "cmd/server/node/health/subject.h"
 #include "store/base/files.h"
 
 /* The longest value of a field, in bytes as shown. At most three fields of a line can be so

@@ -3,12 +3,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/answers/advice.h"
-#include "cmd/answers/health.h"
-#include "cmd/answers/names.h"
-#include "cmd/answers/problems.h"
-#include "cmd/answers/revocations.h"
 #include "cmd/base/now.h"
+#include "cmd/server/node/health/advice.h"
+#include "cmd/server/node/health/health.h"
+#include "cmd/server/node/health/names.h"
+#include "cmd/server/node/health/problems.h"
+#include "cmd/server/node/health/revocations.h"
 #include "gossip/library/host.h"
 
 constexpr int LOOK_MS = 1000;

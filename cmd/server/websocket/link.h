@@ -21,7 +21,7 @@
 #ifndef CMD_WEBSOCKET_LINK_H
 #define CMD_WEBSOCKET_LINK_H
 
-#include "cmd/answers/subject.h"
+#include "cmd/server/node/health/subject.h"
 #include "cmd/server/websocket/host.h"
 #include "cmd/server/websocket/proxy.h"
 #include "cmd/server/websocket/stream.h"

@@ -4,7 +4,7 @@
 #ifndef CMD_UPGRADE_H
 #define CMD_UPGRADE_H
 
-#include "cmd/server/websocket/url.h"
+#include "cmd/base/args/url.h"
 
 constexpr int UPGRADE_NONCE_SIZE = 16;
 constexpr int UPGRADE_TEXT_SIZE = 512; /* Room for what the functions below write. */

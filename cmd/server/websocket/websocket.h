@@ -8,7 +8,7 @@
 #ifndef CMD_WEBSOCKET_H
 #define CMD_WEBSOCKET_H
 
-#include "cmd/answers/subject.h"
+#include "cmd/server/node/health/subject.h"
 #include "cmd/server/websocket/host.h"
 
 struct websocket;

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/answers/json.h"
-#include "cmd/base/allocate.h"
+#include "cmd/lab/base/allocate.h"
+#include "cmd/server/answers/json.h"
 
 /* Escapes can double the bytes of keys and values, and each line has a few more. */
 constexpr int BYTES_MAX = API_BODY_MAX / 2 - 32 * BATCHER_ROWS_MAX;

@@ -4,8 +4,8 @@
 #ifndef CMD_KEYED_H
 #define CMD_KEYED_H
 
-#include "cmd/answers/json.h"
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
+#include "cmd/server/answers/json.h"
 #include "cmd/verbs/common/ask.h"
 
 /* The option --timeout, for a struct whose field question is a struct ask. */

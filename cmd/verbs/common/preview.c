@@ -4,11 +4,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cmd/base/allocate.h"
 #include "cmd/base/exit.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/base/ticker.h"
 #include "cmd/base/units.h"
+#include "cmd/lab/base/allocate.h"
 
 constexpr int CHANGES_SHOWN = 10;
 constexpr int BYTES_SHOWN = 60;

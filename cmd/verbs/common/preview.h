@@ -4,7 +4,7 @@
 #ifndef CMD_PREVIEW_H
 #define CMD_PREVIEW_H
 
-#include "cmd/answers/json.h"
+#include "cmd/server/answers/json.h"
 
 /* Begins a line of a table with a word and a key, and goes to the column after them. */
 void preview_begin_line(struct text *text, const char *word, const char *key);

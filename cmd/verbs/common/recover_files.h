@@ -6,7 +6,7 @@
 #ifndef CMD_RECOVER_FILES_H
 #define CMD_RECOVER_FILES_H
 
-#include "cmd/client/directory.h"
+#include "cmd/base/directory.h"
 
 /* File names during a recovery. */
 #define ASIDE_SALVAGE   DIRECTORY_STORE ".salvage"    /* A copy of the old store, to read. */

@@ -4,7 +4,7 @@
 #ifndef CMD_REQUEST_H
 #define CMD_REQUEST_H
 
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 enum exit_code request_run(struct command_line *line);
 

@@ -4,8 +4,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cmd/base/allocate.h"
 #include "cmd/base/json_writer.h"
+#include "cmd/lab/base/allocate.h"
 #include "gossip/base/utf8.h"
 
 void undo_hint_note(struct undo_hint *hint, const char *key, const char *dot)

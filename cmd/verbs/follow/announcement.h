@@ -8,7 +8,7 @@
 #ifndef CMD_ANNOUNCEMENT_H
 #define CMD_ANNOUNCEMENT_H
 
-#include "cmd/answers/json.h"
+#include "cmd/server/answers/json.h"
 #include "cmd/verbs/follow/check.h"
 
 constexpr int RENEWALS_IN_A_TTL = 3;

@@ -3,7 +3,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "cmd/client/remote.h"
+#include "cmd/verbs/client/remote.h"
 
 char *view_line_cursor(char *line)
 {

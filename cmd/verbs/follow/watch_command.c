@@ -5,9 +5,9 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "cmd/answers/json.h"
 #include "cmd/base/json_writer.h"
-#include "cmd/client/cursor_file.h"
+#include "cmd/server/answers/json.h"
+#include "cmd/verbs/client/cursor_file.h"
 #include "gossip/base/hex.h"
 
 struct job {

@@ -12,18 +12,18 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
-#include "cmd/answers/json.h"
-#include "cmd/args/service.h"
+#include "cmd/base/args/service.h"
 #include "cmd/base/colour.h"
+#include "cmd/base/directory.h"
 #include "cmd/base/now.h"
 #include "cmd/base/output.h"
 #include "cmd/base/signals.h"
 #include "cmd/base/text.h"
-#include "cmd/client/client.h"
-#include "cmd/client/cursor_file.h"
-#include "cmd/client/directory.h"
-#include "cmd/client/remote.h"
+#include "cmd/server/answers/json.h"
 #include "cmd/server/api/api.h"
+#include "cmd/verbs/client/client.h"
+#include "cmd/verbs/client/cursor_file.h"
+#include "cmd/verbs/client/remote.h"
 #include "cmd/verbs/common/ask.h"
 #include "gossip/gossip.h"
 

@@ -4,11 +4,11 @@
 #ifndef CMD_WATCH_FOLLOW_H
 #define CMD_WATCH_FOLLOW_H
 
-#include "cmd/client/client.h"
-#include "cmd/client/directory.h"
-#include "cmd/client/reconnect.h"
-#include "cmd/verbs/follow/watch_command.h"
+#include "cmd/base/directory.h"
 #include "cmd/base/text.h"
+#include "cmd/verbs/client/client.h"
+#include "cmd/verbs/client/reconnect.h"
+#include "cmd/verbs/follow/watch_command.h"
 
 #define ALL UINT64_MAX /* No limit for the number of events. */
 

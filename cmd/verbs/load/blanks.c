@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/base/allocate.h"
+#include "cmd/lab/base/allocate.h"
 
 /* How a key was written first. A pipe can be long, so only a hash of the key is kept. */
 struct load_spelling {

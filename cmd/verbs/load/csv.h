@@ -4,7 +4,7 @@
 #ifndef CMD_LOAD_CSV_H
 #define CMD_LOAD_CSV_H
 
-#include "cmd/answers/json.h"
+#include "cmd/server/answers/json.h"
 #include "cmd/verbs/load/blanks.h"
 #include "cmd/verbs/load/input.h"
 

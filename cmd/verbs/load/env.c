@@ -3,7 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "cmd/base/allocate.h"
+#include "cmd/lab/base/allocate.h"
 #include "gossip/base/typed.h"
 
 #define OR_QUOTE "or put single quotes around the value to keep it as it is"

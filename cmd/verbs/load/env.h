@@ -4,7 +4,7 @@
 #ifndef CMD_LOAD_ENV_H
 #define CMD_LOAD_ENV_H
 
-#include "cmd/answers/json.h"
+#include "cmd/server/answers/json.h"
 #include "cmd/verbs/load/input.h"
 
 /* Set input, and leave the rest zero. */

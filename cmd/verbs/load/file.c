@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/answers/advice.h"
-#include "cmd/base/allocate.h"
 #include "cmd/base/exit.h"
+#include "cmd/lab/base/allocate.h"
+#include "cmd/server/node/health/advice.h"
 #include "gossip/format/frame.h"
 
 /* The last put of a conflict must name all others. */

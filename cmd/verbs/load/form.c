@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "cmd/answers/json_members.h"
+#include "cmd/verbs/client/json_members.h"
 
 bool load_form_is_settings(struct load_json *json)
 {

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "cmd/answers/json_members.h"
+#include "cmd/verbs/client/json_members.h"
 #include "cmd/verbs/load/form.h"
 #include "cmd/verbs/load/rows.h"
 #include "cmd/verbs/load/settings.h"

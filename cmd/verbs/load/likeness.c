@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/base/allocate.h"
+#include "cmd/lab/base/allocate.h"
 #include "gossip/base/base64.h"
 #include "gossip/base/utf8.h"
 

@@ -4,7 +4,7 @@
 #ifndef CMD_LOAD_LIKENESS_H
 #define CMD_LOAD_LIKENESS_H
 
-#include "cmd/answers/json.h"
+#include "cmd/server/answers/json.h"
 
 /* All zero at first. */
 struct load_likeness {

@@ -4,8 +4,8 @@
 #include <string.h>
 #include <strings.h>
 
-#include "cmd/answers/json_members.h"
-#include "cmd/base/allocate.h"
+#include "cmd/lab/base/allocate.h"
+#include "cmd/verbs/client/json_members.h"
 
 #define NOT_WHOLE "this is no whole line or object of JSON: "
 

@@ -4,7 +4,7 @@
 #ifndef CMD_LOAD_REPEATS_H
 #define CMD_LOAD_REPEATS_H
 
-#include "cmd/answers/json.h"
+#include "cmd/server/answers/json.h"
 
 /* All zero: no row was noted. */
 struct load_repeats {

@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "cmd/answers/json_members.h"
-#include "cmd/base/allocate.h"
+#include "cmd/lab/base/allocate.h"
+#include "cmd/verbs/client/json_members.h"
 #include "cmd/verbs/load/form.h"
 
 /* Whether the object has just the members that `consul kv export` writes. */

@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "cmd/answers/json_members.h"
-#include "cmd/base/allocate.h"
+#include "cmd/lab/base/allocate.h"
+#include "cmd/verbs/client/json_members.h"
 
 static bool is_wrapped(struct json_member member, const struct json_value *value)
 {

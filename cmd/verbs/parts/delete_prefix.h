@@ -4,7 +4,7 @@
 #ifndef CMD_DELETE_PREFIX_H
 #define CMD_DELETE_PREFIX_H
 
-#include "cmd/args/command.h"
+#include "cmd/base/args/command.h"
 
 struct prefix_deletion {
     const char *prefix;

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/client/files.h"
+#include "cmd/verbs/client/files.h"
 #include "cmd/verbs/common/recover_files.h"
 #include "gossip/format/frame.h"
 #include "gossip/format/identity.h"

@@ -2,8 +2,8 @@
 #ifndef GOSSIP_CMD_KEPT_MEMBERS_H
 #define GOSSIP_CMD_KEPT_MEMBERS_H
 
+#include "cmd/base/directory.h"
 #include "cmd/base/text.h"
-#include "cmd/client/directory.h"
 
 struct kept_members {
     struct text records; /* Certificates, evictions and renewals, each after its size_t size. */

@@ -5,9 +5,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cmd/answers/json.h"
 #include "cmd/base/output.h"
-#include "cmd/picture/page.h"
+#include "cmd/lab/picture/page.h"
+#include "cmd/server/answers/json.h"
 
 static enum exit_code announce(const struct run_wish *wish, const char *path, const char *advice)
 {

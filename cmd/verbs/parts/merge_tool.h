@@ -6,8 +6,8 @@
 #ifndef CMD_MERGE_TOOL_H
 #define CMD_MERGE_TOOL_H
 
-#include "cmd/answers/json.h"
 #include "cmd/base/exit.h"
+#include "cmd/server/answers/json.h"
 
 struct merge_tool {
     const char *verb;

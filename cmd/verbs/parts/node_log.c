@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/answers/json.h"
-#include "cmd/base/allocate.h"
-#include "cmd/picture/export/csv.h"
-#include "cmd/picture/export/writer.h"
+#include "cmd/lab/base/allocate.h"
+#include "cmd/lab/picture/export/csv.h"
+#include "cmd/lab/picture/export/writer.h"
+#include "cmd/server/answers/json.h"
 #include "cmd/verbs/common/ask.h"
 #include "gossip/base/hex.h"
 

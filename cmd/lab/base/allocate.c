@@ -1,0 +1,80 @@
+#include "cmd/lab/base/allocate.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static bool is_library;
+
+void room_set_library(void)
+{
+    is_library = true;
+}
+
+[[noreturn]] static void give_up(size_t size)
+{
+    fprintf(stderr, "gossip lab: no memory for %zu bytes: run fewer nodes or events\n", size);
+    if (is_library)
+        abort();
+    exit(71); /* EX_OSERR */
+}
+
+void *room_for(void *items, size_t *capacity, size_t count, size_t size)
+{
+    size_t wider = *capacity == 0 ? 16 : *capacity;
+    char *room;
+
+    if (count <= *capacity)
+        return items;
+    while (wider < count)
+        wider *= 2;
+    room = realloc(items, wider * size);
+    if (room == nullptr)
+        give_up(wider * size);
+    memset(room + *capacity * size, 0, (wider - *capacity) * size);
+    *capacity = wider;
+    return room;
+}
+
+void *room_new(size_t size)
+{
+    void *room = calloc(1, size);
+
+    if (room == nullptr)
+        give_up(size);
+    return room;
+}
+
+char *room_copy(const void *data, size_t size)
+{
+    char *copy = room_new(size + 1);
+
+    if (size > 0)
+        memcpy(copy, data, size);
+    return copy;
+}
+
+char *room_string(const char *string)
+{
+    return string ? room_copy(string, strlen(string)) : nullptr;
+}
+
+char *room_print(const char *format, ...)
+{
+    va_list arguments;
+    char *text;
+
+    va_start(arguments, format);
+    if (vasprintf(&text, format, arguments) < 0)
+        give_up(strlen(format));
+    va_end(arguments);
+    return text;
+}
+
+const char *room_text(const struct text *text)
+{
+    if (text->failed)
+        give_up(text->size);
+    return text->data ? text->data : "";
+}

@@ -1,0 +1,1 @@
+sources = files('allocate.c', 'counts.c', 'event_set.c')

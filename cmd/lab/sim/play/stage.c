@@ -1,0 +1,17 @@
+#include "cmd/lab/sim/play/stage.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+bool stage_explain(struct stage *stage, bool is_unchanged, const char *format, ...)
+{
+    va_list arguments;
+
+    if (stage->signal != 0)
+        return false; /* The run is over anyway. */
+    va_start(arguments, format);
+    vsnprintf(stage->explanation, sizeof(stage->explanation), format, arguments);
+    va_end(arguments);
+    stage->is_unchanged = is_unchanged;
+    return false;
+}

@@ -1,0 +1,2 @@
+sources = files('admit.c', 'evict.c', 'health.c', 'joins.c', 'member_expiry.c', 'membership.c',
+  'own_records.c', 'ways.c')

@@ -1,0 +1,1 @@
+sources = files('amnesia.c', 'branch_relay.c', 'forgotten.c', 'gap.c', 'reboot.c')

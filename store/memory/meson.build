@@ -1,0 +1,1 @@
+sources = files('memory.c', 'memory_table.c')

@@ -1,0 +1,1 @@
+sources = files('file.c', 'file_clock.c', 'file_state.c')

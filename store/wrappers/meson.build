@@ -1,0 +1,1 @@
+sources = files('logging.c', 'metrics.c', 'retry.c', 'wrapper.c')

@@ -1,0 +1,1 @@
+sources = files('faults.c', 'virtual_flights.c')

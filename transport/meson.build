@@ -1,0 +1,2 @@
+sources = files('address.c', 'bind.c', 'clock.c', 'explain.c', 'lookup.c', 'mailbox.c', 'sources.c',
+  'spares.c', 'system.c', 'udp.c')

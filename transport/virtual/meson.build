@@ -1,0 +1,1 @@
+sources = files('virtual.c', 'virtual_links.c')
