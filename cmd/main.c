@@ -7,9 +7,10 @@
 #include <unistd.h>
 
 #include "cmd/base/args/command.h"
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/signals.h"
+#include "cmd/base/console/ticker.h"
 #include "cmd/base/secrets.h"
-#include "cmd/base/signals.h"
-#include "cmd/base/ticker.h"
 #include "cmd/verbs/common/request.h"
 #include "gossip/gossip.h"
 #include "gossip/state/museum.h"
@@ -18,7 +19,7 @@ static enum exit_code run(int argc, char **argv)
 {
     static char help[] = "help";
     static char version[] = "version";
-    struct command_line line = {.words = argv + 2};
+    struct command_line line = {.words = argv + 2, .warn = complain};
     const struct command *command;
     enum exit_code code;
 
@@ -39,6 +40,8 @@ static enum exit_code run(int argc, char **argv)
     line.command = command;
     code = command->run ? command->run(&line) : request_run(&line);
     ticker_stop();
+    if (*line.explanation.text)
+        complain("%s", line.explanation.text);
     if (line.wants_help)
         command_help(command);
     return code;

@@ -13,7 +13,7 @@
 #include <string.h>
 
 #include "cmd/base/args/command.h"
-#include "cmd/base/output.h"
+#include "cmd/base/console/output.h"
 #include "cmd/server/api/api.h"
 #include "gossip/gossip.h"
 

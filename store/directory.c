@@ -59,13 +59,13 @@ struct opening {
     struct gossip_address *ways;
     size_t way_count;
     uint64_t names_end_ms; /* See resolve_briefly(). 0: no name was looked up yet. */
-    struct complaint complaint;
+    struct explanation explanation;
 };
 
-static int no_memory(const char *path, struct complaint *complaint)
+static int no_memory(const char *path, struct explanation *explanation)
 {
-    return complaint_set(complaint, GOSSIP_ERR_NOMEM,
-                         "no memory to start the node on %s; free some and try again", path);
+    return explain(explanation, GOSSIP_ERR_NOMEM,
+                   "no memory to start the node on %s; free some and try again", path);
 }
 
 /* ---- The steps. ---- */
@@ -95,7 +95,7 @@ static void overwrite_in_place(const char *path)
 }
 
 int directory_open_store(struct file_system *files, const char *path, const char *name,
-                         enum gossip_sqlite_mode mode, struct complaint *complaint,
+                         enum gossip_sqlite_mode mode, struct explanation *explanation,
                          struct gossip_store **ret_store)
 {
     char file[PATH_MAX + 1 + NAME_MAX];
@@ -104,14 +104,14 @@ int directory_open_store(struct file_system *files, const char *path, const char
     if (mode == GOSSIP_SQLITE_CREATE)
         overwrite_in_place(path);
     snprintf(file, sizeof(file), "%s/%s", path, name);
-    error =
-        sqlite_store_open(files, file, mode, complaint->text, sizeof(complaint->text), ret_store);
-    return error == GOSSIP_ERR_NOMEM ? no_memory(path, complaint) : error;
+    error = sqlite_store_open(files, file, mode, explanation->text, sizeof(explanation->text),
+                              ret_store);
+    return error == GOSSIP_ERR_NOMEM ? no_memory(path, explanation) : error;
 }
 
 /* Explains an error of gossip_create(). detail is what the store says. */
 static int explain_start(const char *path, bool is_observer, const char *detail, int error,
-                         struct complaint *complaint)
+                         struct explanation *explanation)
 {
     const char *colon = *detail ? ": " : "";
     const char *next = *detail
@@ -122,29 +122,29 @@ static int explain_start(const char *path, bool is_observer, const char *detail,
         next = "put back the " DIRECTORY_KEY " that belongs to " DIRECTORY_CLOCK
                ", or remove " DIRECTORY_CLOCK "*, and the observer begins again";
     else if (error == GOSSIP_ERR_FOREIGN)
-        return complaint_set(
-            complaint, error,
+        return explain(
+            explanation, error,
             "%s/%s belongs to another node than %s/%s, or is damaged; put back the files that "
             "belong together, or if these do, run `gossip recover --dir %s`: it keeps them, "
             "and saves all that can be verified",
             path, DIRECTORY_STORE, path, DIRECTORY_KEY, shell_word(path).text);
     else if (error == GOSSIP_ERR_DAMAGED)
-        return complaint_set(
-            complaint, error,
+        return explain(
+            explanation, error,
             "what is stored in %s/%s contradicts itself%s%s; leave its files as they are, and "
             "run `gossip recover --dir %s`: it keeps them, and saves all that can be verified",
             path, DIRECTORY_STORE, colon, detail, shell_word(path).text);
     else if (error == GOSSIP_ERR_CLONED)
-        return complaint_set(
-            complaint, error,
+        return explain(
+            explanation, error,
             "another process runs with the key of %s, so this one has stopped; if this is the "
             "copy, `gossip recover --dir %s --new-key --name N --cluster KEYFILE` makes it a "
             "node of its own; if it is the original, end the copy, and start this one again",
             path, shell_word(path).text);
     else if (error == GOSSIP_ERR_NOMEM)
-        return no_memory(path, complaint);
+        return no_memory(path, explanation);
     else if (error == GOSSIP_ERR_PERMISSION && *detail)
-        return complaint_set(complaint, error, "cannot start the node on %s: %s", path, detail);
+        return explain(explanation, error, "cannot start the node on %s: %s", path, detail);
     else if (error == GOSSIP_ERR_FORGED)
         next = "restore " DIRECTORY_KEY " from a copy";
     else if (error == GOSSIP_ERR_INVALID)
@@ -153,12 +153,12 @@ static int explain_start(const char *path, bool is_observer, const char *detail,
         next = "join fewer addresses";
     else if (error == GOSSIP_ERR_SET_BACK)
         next = "leave options.node->after at 0, and go on with gossip_resume()";
-    return complaint_set(complaint, error, "cannot start the node on %s: %s%s%s; %s", path,
-                         gossip_strerror(error), colon, detail, next);
+    return explain(explanation, error, "cannot start the node on %s: %s%s%s; %s", path,
+                   gossip_strerror(error), colon, detail, next);
 }
 
 int directory_check_store(const char *path, const struct gossip_identity *identity,
-                          struct complaint *complaint)
+                          struct explanation *explanation)
 {
     static const struct {
         const char *name;
@@ -176,17 +176,17 @@ int directory_check_store(const char *path, const struct gossip_identity *identi
     for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
         snprintf(file, sizeof(file), "%s/%s", path, files[i].name);
         if (file_access(AT_FDCWD, file, files[i].mode) < 0 && errno != ENOENT)
-            return complaint_of_errno(complaint, "cannot use", file, "check who may do that");
+            return explain_errno(explanation, "cannot use", file, "check who may do that");
     }
     snprintf(file, sizeof(file), "%s/%s.lock", path, DIRECTORY_STORE);
     if (lock_find_holder(file, &pid))
-        return complaint_set(complaint, GOSSIP_ERR_LOCKED,
-                             "%s/%s is in use by process %ld: end that one first", path,
-                             DIRECTORY_STORE, pid);
+        return explain(explanation, GOSSIP_ERR_LOCKED,
+                       "%s/%s is in use by process %ld: end that one first", path, DIRECTORY_STORE,
+                       pid);
     snprintf(file, sizeof(file), "%s/%s", path, DIRECTORY_STORE);
-    has_key = sqlite_store_peek(file, complaint->text, sizeof(complaint->text), key);
+    has_key = sqlite_store_peek(file, explanation->text, sizeof(explanation->text), key);
     if (has_key == 1 && !identity_had_key(identity, key))
-        return explain_start(path, false, "", GOSSIP_ERR_FOREIGN, complaint);
+        return explain_start(path, false, "", GOSSIP_ERR_FOREIGN, explanation);
     return has_key < 0 ? has_key : GOSSIP_OK;
 }
 
@@ -240,8 +240,9 @@ static int find_joiner(const char *path, bool is_running, struct gossip *gossip)
     return error == GOSSIP_ERR_FULL ? GOSSIP_OK : error; /* The next start finds it again. */
 }
 
-int directory_start(const char *path, struct gossip_options options, struct complaint *complaint,
-                    struct gossip_saver **ret_saver, struct gossip **ret_gossip)
+int directory_start(const char *path, struct gossip_options options,
+                    struct explanation *explanation, struct gossip_saver **ret_saver,
+                    struct gossip **ret_gossip)
 {
     struct gossip_store *store = options.store;
     int error = ret_saver ? gossip_saver_open(path, ret_saver) : GOSSIP_OK;
@@ -259,7 +260,7 @@ int directory_start(const char *path, struct gossip_options options, struct comp
     }
     return error == GOSSIP_OK ? error
                               : explain_start(path, !(store->ops->abilities & GOSSIP_STORE_EVENTS),
-                                              store->ops->explain(store), error, complaint);
+                                              store->ops->explain(store), error, explanation);
 }
 
 /* ---- All of them, for programs. ---- */
@@ -294,15 +295,15 @@ static const char *read_options(struct opening *opening,
 static int read_identity(struct opening *opening, struct gossip_directory *directory)
 {
     int descriptor =
-        node_files_open(opening->path, "name the directory of a node", &opening->complaint);
+        node_files_open(opening->path, "name the directory of a node", &opening->explanation);
     int error = GOSSIP_OK;
 
     if (descriptor < 0)
         return descriptor;
     if (!opening->options.is_observer)
-        error = node_files_check(descriptor, opening->path, &opening->complaint);
+        error = node_files_check(descriptor, opening->path, &opening->explanation);
     if (error == GOSSIP_OK)
-        error = node_files_identity(descriptor, opening->path, &opening->complaint,
+        error = node_files_identity(descriptor, opening->path, &opening->explanation,
                                     &directory->identity);
     close(descriptor);
     return error;
@@ -314,21 +315,20 @@ static int lock_out_node(struct opening *opening, struct gossip_directory *direc
 {
     struct file_system *files = &directory->files.base;
     char *path = file_beside(opening->path, "/" DIRECTORY_STORE ".lock");
-    struct explanation explanation = {""};
     int error;
 
     if (path == nullptr)
         return GOSSIP_ERR_NOMEM;
-    error = files->ops->lock(files, path, opening->path, &directory->lock, &explanation);
+    error = files->ops->lock(files, path, opening->path, &directory->lock, &opening->explanation);
     free(path);
-    return complaint_set(&opening->complaint, error, "%s", explanation.text);
+    return error;
 }
 
 static int open_clock(struct opening *opening, struct gossip_directory *directory, const char *path)
 {
     struct file_system *files = &directory->files.base;
-    char *text = opening->complaint.text;
-    size_t size = sizeof(opening->complaint.text);
+    char *text = opening->explanation.text;
+    size_t size = sizeof(opening->explanation.text);
     int error = lock_out_node(opening, directory);
 
     if (error < 0)
@@ -348,11 +348,11 @@ static int open_store(struct opening *opening, struct gossip_directory *director
 
     if (!opening->options.is_observer)
         return directory_open_store(files, opening->path, DIRECTORY_STORE, GOSSIP_SQLITE_OPEN,
-                                    &opening->complaint, &directory->store);
+                                    &opening->explanation, &directory->store);
     path = file_beside(opening->path, "/" DIRECTORY_CLOCK);
     error = path == nullptr ? GOSSIP_ERR_NOMEM : open_clock(opening, directory, path);
     free(path);
-    return error == GOSSIP_ERR_NOMEM ? no_memory(opening->path, &opening->complaint) : error;
+    return error == GOSSIP_ERR_NOMEM ? no_memory(opening->path, &opening->explanation) : error;
 }
 
 /* A usual look-up asks for a name both with and without the domains of the search list. These
@@ -410,9 +410,9 @@ static int resolve_briefly(struct opening *opening, const char *text,
  * only briefly if the invitation has other ways. */
 static int join_inviter(struct opening *opening, struct gossip_store *store)
 {
-    struct complaint *complaint = &opening->complaint;
+    struct explanation *explanation = &opening->explanation;
     const struct inviter_file *file = &opening->inviter;
-    int count = inviter_file_read(opening->path, "remove it, and set options.joins", complaint,
+    int count = inviter_file_read(opening->path, "remove it, and set options.joins", explanation,
                                   &opening->inviter);
 
     if (opening->options.join_count > 0)
@@ -421,7 +421,7 @@ static int join_inviter(struct opening *opening, struct gossip_store *store)
         count = resolve_briefly(opening, file->ways[0], opening->joins);
     else if (file->count > 0 && directory_needs_inviter(file->ways[0], store))
         count = gossip_udp_resolve(file->ways[0], opening->joins, ADDRESSES_OF_NAME_MAX,
-                                   complaint->text, sizeof(complaint->text));
+                                   explanation->text, sizeof(explanation->text));
     opening->node.join_count = count < 0 ? 0 : (size_t)count;
     return count < 0 && !directory_has_met(store) ? count : GOSSIP_OK;
 }
@@ -433,7 +433,7 @@ static int find_ways(struct opening *opening)
 
     opening->ways = calloc(file->count + 1, ADDRESSES_OF_NAME_MAX * sizeof(*opening->ways));
     if (opening->ways == nullptr)
-        return no_memory(opening->path, &opening->complaint);
+        return no_memory(opening->path, &opening->explanation);
     for (size_t i = 0; i < file->count; i++) {
         struct gossip_address *found = opening->ways + opening->way_count;
         int count = 0;
@@ -453,14 +453,14 @@ static int find_ways(struct opening *opening)
 static int open_network(struct opening *opening, struct gossip_directory *directory)
 {
     const struct gossip_directory_options *options = &opening->options;
-    char *text = opening->complaint.text;
-    size_t size = sizeof(opening->complaint.text);
+    char *text = opening->explanation.text;
+    size_t size = sizeof(opening->explanation.text);
     int error;
 
     opening->joins =
         calloc(options->join_count + 1, ADDRESSES_OF_NAME_MAX * sizeof(*opening->joins));
     if (opening->joins == nullptr)
-        return no_memory(opening->path, &opening->complaint);
+        return no_memory(opening->path, &opening->explanation);
     for (size_t i = 0; i < options->join_count; i++) {
         int count = gossip_udp_resolve(options->joins[i], opening->joins + opening->node.join_count,
                                        ADDRESSES_OF_NAME_MAX, text, size);
@@ -488,7 +488,7 @@ static int create_node(struct opening *opening, struct gossip_directory *directo
     node->transport = directory->transport;
     node->identity = directory->identity;
     node->joins = opening->joins;
-    return directory_start(opening->path, *node, &opening->complaint,
+    return directory_start(opening->path, *node, &opening->explanation,
                            node->saver == nullptr ? &directory->saver : nullptr,
                            &directory->gossip);
 }
@@ -499,7 +499,7 @@ static int open_all(struct opening *opening, struct gossip_directory **ret_direc
     int error;
 
     if (directory == nullptr)
-        return no_memory(opening->path, &opening->complaint);
+        return no_memory(opening->path, &opening->explanation);
     directory->lock = -1;
     error = read_identity(opening, directory);
     if (error == GOSSIP_OK)
@@ -511,7 +511,7 @@ static int open_all(struct opening *opening, struct gossip_directory **ret_direc
     if (error == GOSSIP_OK && opening->way_count > 0 &&
         ways_set(directory->gossip, opening->inviter.has_key ? opening->inviter.key : nullptr,
                  opening->ways, opening->way_count) < 0)
-        error = no_memory(opening->path, &opening->complaint);
+        error = no_memory(opening->path, &opening->explanation);
     free(opening->joins);
     free(opening->ways);
     if (error < 0) {
@@ -528,18 +528,15 @@ int gossip_directory_open(const char *path, const struct gossip_directory_option
 {
     struct opening opening = {.path = path};
     const char *fault = read_options(&opening, options);
-    struct explanation line;
     int error;
 
     if (fault != nullptr)
-        error = complaint_set(&opening.complaint, GOSSIP_ERR_INVALID, "gossip_directory_open(): %s",
-                              fault);
+        error =
+            explain(&opening.explanation, GOSSIP_ERR_INVALID, "gossip_directory_open(): %s", fault);
     else
         error = open_all(&opening, ret_directory);
-    if (error < 0 && ret_explanation != nullptr) {
-        explanation_set(&line, "%s", opening.complaint.text); /* A path may contain line ends. */
-        snprintf(ret_explanation, size, "%s", line.text);
-    }
+    if (error < 0)
+        explanation_copy(&opening.explanation, ret_explanation, size);
     return error;
 }
 

@@ -22,8 +22,8 @@ struct inviter_file {
 };
 
 /* Reads the files of the directory path. They may be missing. next is the advice after an error.
- * DAMAGED, and the errors of complaint_of_errno(); count is 0 then. */
-int inviter_file_read(const char *path, const char *next, struct complaint *complaint,
+ * DAMAGED, and the errors of explain_errno(); count is 0 then. */
+int inviter_file_read(const char *path, const char *next, struct explanation *explanation,
                       struct inviter_file *ret_file);
 
 #endif

@@ -1,6 +1,6 @@
 /*
  * Makes the directory of a new node. gossip_directory_init(), `gossip init` and `gossip join` all
- * take these steps. A step that fails returns an enum gossip_error and fills complaint.
+ * take these steps. A step that fails returns an enum gossip_error and fills explanation.
  */
 #ifndef GOSSIP_STORE_NEW_DIRECTORY_H
 #define GOSSIP_STORE_NEW_DIRECTORY_H
@@ -10,7 +10,7 @@
 
 /* Set the first four fields, and the rest to zero. */
 struct new_directory {
-    const char *verb; /* Begins the complaints. */
+    const char *verb; /* Begins the explanations. */
     const char *path;
     bool is_invited;
     bool has_small_pages;
@@ -20,7 +20,7 @@ struct new_directory {
     bool is_made;   /* The directory was not there before. */
     bool has_store; /* This process has created it. */
     struct file_system_owned files;
-    struct complaint complaint;
+    struct explanation explanation;
 };
 
 /* Whether path has the key and the store of a node. */
@@ -31,7 +31,7 @@ const char *new_directory_read_wish(const struct gossip_new_node *given,
                                     struct gossip_new_node *ret_wish);
 
 /* Makes a node's key, and has cluster admit it. If that is NULL, makes *ret_cluster for it. The
- * caller destroys both, also after an error. Fills no complaint. */
+ * caller destroys both, also after an error. Fills no explanation. */
 int new_directory_make_keys(const char *name, unsigned rights, const struct gossip_cluster *cluster,
                             struct gossip_cluster **ret_cluster,
                             struct gossip_identity **ret_identity);
@@ -49,7 +49,7 @@ int new_directory_make_keys(const char *name, unsigned rights, const struct goss
                                            const struct gossip_cluster *new_cluster);
 
 /* Removes what the last two steps have made before they failed with error, so that the user can try
- * again. Adds to complaint what it cannot remove. */
+ * again. Adds to explanation what it cannot remove. */
 void new_directory_undo(struct new_directory *directory, int error);
 
 void new_directory_end(struct new_directory *directory);

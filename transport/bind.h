@@ -5,8 +5,8 @@
 #ifndef TRANSPORT_BIND_H
 #define TRANSPORT_BIND_H
 
+#include "gossip/base/explanation.h"
 #include "gossip/transport.h"
-#include "transport/explain.h"
 #include "transport/system.h"
 
 struct bound_socket {

@@ -25,26 +25,26 @@ static int explain_resolver(const char *name, int result, struct explanation *ex
     case EAI_NONAME:
     case EAI_NODATA:
     case EAI_ADDRFAMILY:
-        explain(explanation,
-                "the name \"%s\" has no address; check its spelling, or give an "
-                "address in its place",
-                name);
+        explanation_set(explanation,
+                        "the name \"%s\" has no address; check its spelling, or give an "
+                        "address in its place",
+                        name);
         return GOSSIP_ERR_NOT_FOUND;
     case EAI_AGAIN:
     case EAI_FAIL:
-        explain(explanation,
-                "the resolver has no answer for the name \"%s\" (%s); try again "
-                "later, or give an address in its place",
-                name, gai_strerror(result));
+        explanation_set(explanation,
+                        "the resolver has no answer for the name \"%s\" (%s); try again "
+                        "later, or give an address in its place",
+                        name, gai_strerror(result));
         return GOSSIP_ERR_NOT_FOUND;
     case EAI_MEMORY:
-        explain(explanation, "out of memory while looking up \"%s\"", name);
+        explanation_set(explanation, "out of memory while looking up \"%s\"", name);
         return GOSSIP_ERR_NOMEM;
     default:
-        explain(explanation,
-                "looking up the name \"%s\" failed (%s); see /etc/nsswitch.conf and "
-                "/etc/resolv.conf, or give an address in its place",
-                name, result == EAI_SYSTEM ? strerror(failure) : gai_strerror(result));
+        explanation_set(explanation,
+                        "looking up the name \"%s\" failed (%s); see /etc/nsswitch.conf and "
+                        "/etc/resolv.conf, or give an address in its place",
+                        name, result == EAI_SYSTEM ? strerror(failure) : gai_strerror(result));
         return GOSSIP_ERR_IO;
     }
 }
@@ -106,10 +106,10 @@ static int lookup_name(const struct transport_system *system, const struct addre
     system->free_answers(answers);
     if (count == 0) {
         free(addresses);
-        explain(explanation,
-                "the name \"%s\" has only link-local addresses, which need an "
-                "interface; give another address in its place",
-                parts->name);
+        explanation_set(explanation,
+                        "the name \"%s\" has only link-local addresses, which need an "
+                        "interface; give another address in its place",
+                        parts->name);
         return GOSSIP_ERR_NOT_FOUND;
     }
     *ret_addresses = addresses;
@@ -127,7 +127,7 @@ static int lookup_known(const struct address_parts *parts, struct explanation *e
     struct gossip_address *addresses = calloc(2, sizeof(*addresses));
 
     if (addresses == nullptr) {
-        explain(explanation, "out of memory");
+        explanation_set(explanation, "out of memory");
         return GOSSIP_ERR_NOMEM;
     }
     addresses[0].port = parts->port;
@@ -169,13 +169,13 @@ int lookup(const struct transport_system *system, const char *text, enum lookup_
     if (address_parse(text, &parts, &reason) == GOSSIP_OK)
         reason = objection(&parts, purpose);
     if (reason != nullptr) {
-        explain(explanation, "\"%.100s\" is no address to use: %s", text, reason);
+        explanation_set(explanation, "\"%.100s\" is no address to use: %s", text, reason);
         return GOSSIP_ERR_INVALID;
     }
     if (parts.lacks_interface) {
-        explain(explanation,
-                "this machine has no interface as in \"%.100s\"; \"ip link\" lists those it has",
-                text);
+        explanation_set(
+            explanation,
+            "this machine has no interface as in \"%.100s\"; \"ip link\" lists those it has", text);
         return GOSSIP_ERR_NOT_FOUND;
     }
     if (parts.host == ADDRESS_HOST_NAME)

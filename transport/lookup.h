@@ -6,8 +6,8 @@
 #ifndef TRANSPORT_LOOKUP_H
 #define TRANSPORT_LOOKUP_H
 
+#include "gossip/base/explanation.h"
 #include "gossip/transport.h"
-#include "transport/explain.h"
 #include "transport/system.h"
 
 enum lookup_purpose {

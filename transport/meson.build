@@ -1,2 +1,2 @@
-sources = files('address.c', 'bind.c', 'clock.c', 'explain.c', 'lookup.c', 'mailbox.c', 'sources.c',
-  'spares.c', 'system.c', 'udp.c')
+sources = files('address.c', 'bind.c', 'clock.c', 'lookup.c', 'mailbox.c', 'sources.c', 'spares.c',
+  'system.c', 'udp.c')

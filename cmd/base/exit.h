@@ -7,9 +7,6 @@
 
 #include "gossip/gossip.h"
 
-#include <stdarg.h>
-#include <stddef.h>
-
 enum exit_code {
     EXIT_OK = 0,
     EXIT_NO = 1,            /* The answer is no, or the request could not be carried out. */
@@ -28,29 +25,5 @@ enum exit_code {
 
 /* The exit code for an enum gossip_error, for a node or for a verb that uses a node's files. */
 enum exit_code exit_for(int error);
-
-/* Writes "gossip: " and a line to stderr. Escape bytes from other nodes first. */
-void complain(const char *format, ...) __attribute__((format(printf, 1, 2)));
-
-/* From now on the complaints of this thread replace ret_line[size] instead. NULL ends that. */
-void complain_into(char *ret_line, size_t size);
-
-/* Like complain(), for a notice that is no error. complain_into() does not catch it. */
-void remark(const char *format, ...) __attribute__((format(printf, 1, 2)));
-
-/* Prints the complaint if result is an enum gossip_error. Returns result. */
-struct complaint;
-int complain_of(int result, const struct complaint *complaint);
-
-/* Prints the error in errno: "what path: reason; next". next says what the user can do. Returns
- * the matching enum gossip_error; the second, for verbs, its exit code. */
-int complain_of_errno(const char *what, const char *path, const char *next);
-enum exit_code complain_of_system(const char *what, const char *path, const char *next);
-
-/* If error is one, prints that verb cannot make a key, and what the user can do. Returns error. */
-int complain_of_making_key(const char *verb, int error);
-
-/* Leaves all memory of this process and its children out of core dumps. */
-void keep_secrets_from_dumps(void);
 
 #endif

@@ -7,6 +7,7 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "store/base/node_files.h"
 #include "transport/address.h"
 
 const char *loopback_read(const char *text, struct gossip_address *ret_address)
@@ -98,23 +99,23 @@ bool loopback_lacks_address(const struct gossip_address *address)
     return false;
 }
 
-static int complain_of_port(const char *text)
+static int explain_port(const char *text, struct explanation *explanation)
 {
     switch (errno) {
     case EADDRINUSE:
-        complain("%s: another process uses the port; choose another", text);
-        return GOSSIP_ERR_IN_USE;
+        return explain(explanation, GOSSIP_ERR_IN_USE,
+                       "%s: another process uses the port; choose another", text);
     case EADDRNOTAVAIL:
     case EAFNOSUPPORT:
-        complain("%s: this machine does not have the address; choose another", text);
-        return GOSSIP_ERR_INVALID;
+        return explain(explanation, GOSSIP_ERR_INVALID,
+                       "%s: this machine does not have the address; choose another", text);
     default:
-        return complain_of_errno("cannot listen on", text, "choose another port");
+        return explain_given(explanation, "cannot listen on", text, "choose another port");
     }
 }
 
 int loopback_listen(const char *option, const struct gossip_address *address, int *ret_socket,
-                    struct gossip_address *ret_address)
+                    struct gossip_address *ret_address, struct explanation *explanation)
 {
     char digits[GOSSIP_ADDRESS_TEXT_MAX];
     char text[2 * GOSSIP_ADDRESS_TEXT_MAX];
@@ -125,11 +126,11 @@ int loopback_listen(const char *option, const struct gossip_address *address, in
     gossip_address_to_text(address, digits);
     snprintf(text, sizeof(text), "%s %s", option, digits);
     if (!open_socket(&socket_address, size, &descriptor))
-        return complain_of_port(text);
+        return explain_port(text, explanation);
     size = sizeof(socket_address);
     if (getsockname(descriptor, &socket_address.any, &size) < 0 ||
         address_from_socket(&socket_address, size, ret_address) < 0) {
-        int error = complain_of_port(text);
+        int error = explain_port(text, explanation);
 
         close(descriptor);
         return error;

@@ -4,8 +4,8 @@
 #ifndef CMD_LOOPBACK_H
 #define CMD_LOOPBACK_H
 
-#include "cmd/base/exit.h"
-#include "gossip/transport.h"
+#include "gossip/base/explanation.h"
+#include "gossip/gossip.h"
 
 /* Reads "ADDR:PORT", where ADDR must be a loopback address. Returns NULL, or the reason
  * for an error message. */
@@ -17,9 +17,9 @@ bool loopback_is_host(const char *host);
 
 /* Listens for TCP on the address that option has given; with port 0 the system chooses one.
  * *ret_address is the real address. The caller closes *ret_socket. Returns an enum gossip_error,
- * such as IN_USE, and complains of it. */
+ * such as IN_USE. */
 int loopback_listen(const char *option, const struct gossip_address *address, int *ret_socket,
-                    struct gossip_address *ret_address);
+                    struct gossip_address *ret_address, struct explanation *explanation);
 
 /* Whether this machine lacks the address at present. */
 bool loopback_lacks_address(const struct gossip_address *address);

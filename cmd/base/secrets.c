@@ -1,8 +1,10 @@
 #include "cmd/base/secrets.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 #define HEX    "0123456789abcdefABCDEF"
@@ -105,4 +107,14 @@ bool secrets_may_be_given_as(const char *path)
     is_path = top && access(top, F_OK) == 0;
     free(top);
     return !is_path;
+}
+
+void keep_secrets_from_dumps(void)
+{
+    int file = open("/proc/self/coredump_filter", O_WRONLY | O_CLOEXEC);
+
+    if (file < 0 || write(file, "0", 1) != 1)
+        (void)prctl(PR_SET_DUMPABLE, 0);
+    if (file >= 0)
+        close(file);
 }

@@ -31,4 +31,7 @@ bool secrets_leave_command_line(char **words);
 /* Whether path names no file, and may be the secret itself that the file should hold. */
 bool secrets_may_be_given_as(const char *path);
 
+/* Leaves all memory of this process and its children out of core dumps. */
+void keep_secrets_from_dumps(void);
+
 #endif

@@ -1,4 +1,4 @@
-/* The calls of gossip/server.h that only programs need. Complaints become their explanations. */
+/* The calls of gossip/server.h that only programs need. */
 #include "cmd/server/server.h"
 
 #include <stdio.h>
@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cmd/base/secrets.h"
 #include "cmd/server/api/routes.h"
 #include "cmd/server/invite/new_node.h"
 #include "gossip/base/hex.h"
@@ -16,17 +17,13 @@
 #include "store/new_directory.h"
 #include "transport/address.h"
 
-constexpr int LINE_SIZE = 2048;
 constexpr int ARGUMENTS_MAX = 16;
 
-/* Ends what complain_into(line) has begun. */
-static int explain(int error, char *line, char *ret_explanation, size_t size)
+/* A secret may stand where a path or a value should. Returns error. */
+static int hand_over(int error, struct explanation *explanation, char *ret_explanation, size_t size)
 {
-    complain_into(nullptr, 0);
-    for (char *at = line; (at = strpbrk(at, "\r\n")) != nullptr;)
-        *at = ' '; /* A path may contain line ends. */
-    if (ret_explanation)
-        snprintf(ret_explanation, size, "%s", line);
+    secrets_hide(explanation->text);
+    explanation_copy(explanation, ret_explanation, size);
     return error;
 }
 
@@ -47,7 +44,8 @@ static const char *read_new_node(const struct gossip_new_node *given, struct gos
                : nullptr;
 }
 
-static int make_node(const char *path, const struct gossip_new_node *given)
+static int make_node(const char *path, const struct gossip_new_node *given,
+                     struct explanation *explanation)
 {
     struct guest guest = {.verb = "join"};
     struct gossip_new_node wish = {};
@@ -57,11 +55,11 @@ static int make_node(const char *path, const struct gossip_new_node *given)
     int error = fault ? GOSSIP_ERR_INVALID : GOSSIP_OK;
 
     if (fault)
-        complain("cannot make a node: %s", fault);
+        explanation_set(explanation, "cannot make a node: %s", fault);
     else if (!node.guest)
-        error = new_node_make_keys(&node, wish.name, wish.rights, wish.cluster);
+        error = new_node_make_keys(&node, wish.name, wish.rights, wish.cluster, explanation);
     if (error == GOSSIP_OK)
-        error = new_node_make(&node, path);
+        error = new_node_make(&node, path, explanation);
     new_node_clear(&node);
     gossip_wipe(&guest.line, sizeof(guest.line));
     return error == GOSSIP_ERR_UNCONFIRMED ? GOSSIP_ERR_NOT_FOUND : error;
@@ -72,11 +70,10 @@ int gossip_directory_create(const char *path, const struct gossip_new_node *node
 {
     bool is_there = path && new_directory_has_node(path);
     locale_t before = server_enter();
-    char line[LINE_SIZE] = "";
-    int error;
+    struct explanation explanation = {};
+    int error = hand_over(is_there ? GOSSIP_OK : make_node(path, node, &explanation), &explanation,
+                          ret_explanation, size);
 
-    complain_into(line, sizeof(line));
-    error = explain(is_there ? GOSSIP_OK : make_node(path, node), line, ret_explanation, size);
     server_leave(before);
     return error < 0 ? error : !is_there;
 }
@@ -104,24 +101,23 @@ static char **copy_words(char *const words[])
     return copy;
 }
 
-static int check_address(const char *option, const char *text)
+static int check_address(const char *option, const char *text, struct explanation *explanation)
 {
     struct address_parts parts;
     const char *reason;
 
     if (!text || address_parse(text, &parts, &reason) == GOSSIP_OK)
         return GOSSIP_OK;
-    complain("--%s \"%s\": %s", option, text, reason);
-    return GOSSIP_ERR_INVALID;
+    return explain(explanation, GOSSIP_ERR_INVALID, "--%s \"%s\": %s", option, text, reason);
 }
 
-static int check_addresses(const struct node_options *options)
+static int check_addresses(const struct node_options *options, struct explanation *explanation)
 {
-    int error = check_address("listen", options->listen);
+    int error = check_address("listen", options->listen, explanation);
 
     for (size_t i = 0; i < options->join_count && error == GOSSIP_OK; i++)
-        error = check_address("join", options->joins[i]);
-    return error < 0 ? error : check_address("advertise", options->advertise);
+        error = check_address("join", options->joins[i], explanation);
+    return error < 0 ? error : check_address("advertise", options->advertise, explanation);
 }
 
 /* Without ret_server it only checks. */
@@ -131,18 +127,20 @@ static int open_server(char *const options[], char *ret_explanation, size_t size
     static const struct command node = {.name = "node", .options = node_option_table};
     struct gossip_server *server = calloc(1, sizeof(*server));
     char **words = copy_words(options);
-    char line[LINE_SIZE] = "";
     struct command_line given = {.command = &node, .words = words, .is_of_program = true};
     locale_t before = server_enter();
     int error = GOSSIP_ERR_NOMEM;
 
-    complain_into(line, sizeof(line));
     if (!server || !words)
-        complain("no memory to start a node; free some and try again");
+        explanation_set(&given.explanation, "no memory to start a node; free some and try again");
     else
         error = node_options_read(&given, &server->options);
-    if (error == GOSSIP_OK)
-        error = ret_server ? server_start(server) : check_addresses(&server->options);
+    if (error == GOSSIP_OK) {
+        server->explanation = given.explanation;
+        error = ret_server ? server_start(server)
+                           : check_addresses(&server->options, &server->explanation);
+        given.explanation = server->explanation;
+    }
     if (error == GOSSIP_OK && ret_server) {
         server->words = words;
         *ret_server = server;
@@ -153,7 +151,7 @@ static int open_server(char *const options[], char *ret_explanation, size_t size
         free(server);
     }
     server_leave(before);
-    return explain(error, line, ret_explanation, size);
+    return hand_over(error, &given.explanation, ret_explanation, size);
 }
 
 int gossip_server_open(char *const options[], char *ret_explanation, size_t size,
@@ -259,10 +257,10 @@ static void answer(struct gossip_server *server, const struct route *route,
     struct file_path path = directory_path(&server->directory, DIRECTORY_CLUSTER);
     char key[GOSSIP_IDENTITY_TEXT_MAX] = "";
     struct gossip_cluster *cluster;
-    struct complaint complaint;
+    struct explanation explanation;
     struct api_response late;
 
-    if (route->body && node_files_cluster(path.text, false, &complaint, &cluster) >= 0) {
+    if (route->body && node_files_cluster(path.text, false, &explanation, &cluster) >= 0) {
         gossip_cluster_to_text(cluster, key);
         gossip_cluster_destroy(cluster);
     }

@@ -11,12 +11,14 @@
 #include <unistd.h>
 
 #include "cmd/base/args/service.h"
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/input.h"
+#include "cmd/base/console/output.h"
 #include "cmd/base/directory.h"
-#include "cmd/base/input.h"
-#include "cmd/base/output.h"
 #include "cmd/base/text.h"
 #include "cmd/server/answers/json.h"
 #include "cmd/verbs/client/files.h"
+#include "cmd/verbs/client/node_directory.h"
 #include "cmd/verbs/common/ask.h"
 #include "cmd/verbs/parts/pipe_copy.h"
 
@@ -82,16 +84,15 @@ static enum exit_code back_up_running(const char *directory, const char *path)
 static void tell_if_incomplete(const char *directory)
 {
     struct text answer = {};
-    char ignored[64];
+    struct explanation ignored;
 
-    complain_into(ignored, sizeof(ignored));
     (void)ask(&(struct ask){.method = "GET",
                             .path = "/v1/log",
                             .arguments = {{"limit", "1"}},
                             .files = true,
-                            .answer = &answer},
+                            .answer = &answer,
+                            .explanation = &ignored},
               directory);
-    complain_into(nullptr, 0);
     text_clear(&answer);
 }
 

@@ -1,10 +1,12 @@
 /* Writes the store of a stopped node anew, without its free room. */
 #include "cmd/base/args/command.h"
 
-#include "cmd/base/output.h"
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/output.h"
 #include "cmd/base/units.h"
 #include "cmd/server/answers/json.h"
 #include "cmd/verbs/client/files.h"
+#include "cmd/verbs/client/node_directory.h"
 #include "store/sqlite/sqlite.h"
 
 static enum exit_code compact(const struct command_line *line, struct files *files)

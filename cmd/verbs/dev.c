@@ -10,13 +10,14 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cmd/base/child.h"
+#include "cmd/base/console/child.h"
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/output.h"
 #include "cmd/base/json_writer.h"
-#include "cmd/base/output.h"
 #include "cmd/base/text.h"
 #include "cmd/verbs/common/ask.h"
+#include "gossip/base/explanation.h"
 #include "gossip/gossip.h"
-#include "store/base/explanation.h"
 #include "store/base/node_files.h"
 #include "store/base/twin_file.h"
 
@@ -187,12 +188,12 @@ static enum exit_code start_all(struct dev *dev, bool *ret_ended)
 static void remove_twin(const char *path)
 {
     struct gossip_identity *identity;
-    struct complaint complaint;
-    int directory = node_files_open(path, "", &complaint);
+    struct explanation explanation;
+    int directory = node_files_open(path, "", &explanation);
 
     if (directory < 0)
         return;
-    if (node_files_identity(directory, path, &complaint, &identity) == GOSSIP_OK) {
+    if (node_files_identity(directory, path, &explanation, &identity) == GOSSIP_OK) {
         twin_file_remove(gossip_identity_key(identity));
         gossip_identity_destroy(identity);
     }

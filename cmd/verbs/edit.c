@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "cmd/base/console/complain.h"
 #include "cmd/verbs/parts/merging.h"
 
 /* Most editors end a file with a newline, which would turn 443 into another value. */

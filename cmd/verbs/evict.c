@@ -7,8 +7,10 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/input.h"
 #include "cmd/base/directory.h"
-#include "cmd/base/input.h"
+#include "cmd/verbs/client/node_directory.h"
 #include "cmd/verbs/common/ask.h"
 #include "gossip/base/crypto.h"
 

@@ -4,7 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cmd/base/output.h"
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/output.h"
 #include "cmd/verbs/common/keyed.h"
 
 static enum exit_code print_all(const struct json_values *values)

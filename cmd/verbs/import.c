@@ -10,9 +10,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/input.h"
+#include "cmd/base/console/output.h"
 #include "cmd/base/directory.h"
-#include "cmd/base/input.h"
-#include "cmd/base/output.h"
 #include "cmd/base/text.h"
 #include "cmd/server/answers/json.h"
 #include "cmd/server/node/health/advice.h"
@@ -20,6 +21,7 @@
 #include "cmd/server/node/health/revocations.h"
 #include "cmd/server/node/health/subject.h"
 #include "cmd/verbs/client/files.h"
+#include "cmd/verbs/client/node_directory.h"
 #include "gossip/format/archive.h"
 #include "gossip/library/host.h"
 
@@ -422,7 +424,7 @@ static enum exit_code import(struct source *source, struct files *files, bool js
 
 static enum exit_code run_import(const struct command_line *line, struct source *source)
 {
-    struct complaint locked;
+    struct explanation locked;
     struct directory directory;
     struct files files;
     enum exit_code code = directory_open(line->directory, EXIT_CONFIGURATION, &directory);

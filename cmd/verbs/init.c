@@ -14,10 +14,14 @@
 
 #include "cmd/base/args/defaults.h"
 #include "cmd/base/args/rights.h"
-#include "cmd/base/output.h"
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/output.h"
+#include "cmd/base/secrets.h"
 #include "cmd/server/answers/json.h"
 #include "cmd/server/invite/new_node.h"
 #include "cmd/verbs/client/files.h"
+#include "cmd/verbs/client/node_directory.h"
+#include "cmd/verbs/common/invitation.h"
 #include "gossip/format/certificate.h"
 #include "gossip/library/host.h"
 #include "store/base/files.h"
@@ -151,9 +155,10 @@ struct init_options {
 
 static enum exit_code run_init(struct command_line *line)
 {
+    struct explanation explanation;
     struct init_options options = {.name = default_name()};
     struct gossip_cluster *cluster = nullptr;
-    struct new_node node = {.verb = "init"};
+    struct new_node node = {.verb = "init", .warn = complain};
     enum exit_code code;
 
     if (!command_line_read(line, &options) || !command_line_check(line, 0, 0) ||
@@ -165,9 +170,11 @@ static enum exit_code run_init(struct command_line *line)
     if (code == EXIT_OK && options.cluster)
         code = directory_cluster(options.cluster, &cluster);
     if (code == EXIT_OK)
-        code = exit_for(new_node_make_keys(&node, options.name, options.rights, cluster));
+        code = exit_explained(
+            new_node_make_keys(&node, options.name, options.rights, cluster, &explanation),
+            &explanation);
     if (code == EXIT_OK)
-        code = exit_for(new_node_make(&node, line->directory));
+        code = exit_explained(new_node_make(&node, line->directory, &explanation), &explanation);
     if (code == EXIT_OK)
         code = tell(&node, line->json);
     if (code == EXIT_OK && rights_warning(options.rights))
@@ -219,6 +226,7 @@ const struct command command_init = {
 /* Nothing is evicted, since others may have events of the old key that this store lacks. */
 static enum exit_code replace_removed(struct new_node *node, const struct gossip_identity *old)
 {
+    struct explanation explanation;
     struct guest *guest = node->guest;
     int error;
 
@@ -232,18 +240,19 @@ static enum exit_code replace_removed(struct new_node *node, const struct gossip
     guest->name = guest->name ? guest->name : gossip_identity_name(old);
     guest->old = old;
     guest->spares_old = true;
-    error = guest_ask(guest, &node->identity);
+    error = guest_ask(guest, &node->identity, &explanation);
     if (error == GOSSIP_OK)
-        error = guest_save_inviter(guest);
+        error = guest_save_inviter(guest, &explanation);
     if (error == GOSSIP_OK)
-        error = guest_replace_key(&node->directory, node->identity, "cannot write the new key to");
-    return exit_for(error);
+        error = guest_replace_key(&node->directory, node->identity, "cannot write the new key to",
+                                  complain, &explanation);
+    return exit_explained(error, &explanation);
 }
 
 /* Gives a stopped node that was removed a new key. For any other node, identity stays NULL. */
 static enum exit_code join_again(struct new_node *node, const char *path)
 {
-    struct complaint locked;
+    struct explanation locked;
     struct files files;
     enum exit_code code = directory_open(path, EXIT_CONFIGURATION, &node->directory);
 
@@ -267,8 +276,9 @@ static enum exit_code join_again(struct new_node *node, const char *path)
 
 static enum exit_code run_join(struct command_line *line)
 {
-    struct guest guest = {.verb = "join", .timeout_ms = GUEST_TIMEOUT_MS};
-    struct new_node node = {.verb = "join", .guest = &guest};
+    struct explanation explanation;
+    struct guest guest = {.verb = "join", .warn = remark, .timeout_ms = GUEST_TIMEOUT_MS};
+    struct new_node node = {.verb = "join", .warn = remark, .guest = &guest};
     enum exit_code code;
 
     keep_secrets_from_dumps();
@@ -285,7 +295,8 @@ static enum exit_code run_join(struct command_line *line)
         guest.name = guest.name ? guest.name : default_name();
         code = make_parents(line);
         if (code == EXIT_OK)
-            code = exit_for(new_node_make(&node, line->directory));
+            code =
+                exit_explained(new_node_make(&node, line->directory, &explanation), &explanation);
     }
     if (code == EXIT_OK)
         code = tell(&node, line->json);

@@ -8,6 +8,7 @@
 #include "cmd/base/args/amount.h"
 #include "cmd/base/args/rights.h"
 #include "cmd/base/directory.h"
+#include "cmd/base/secrets.h"
 #include "cmd/server/invite/book.h"
 #include "cmd/server/invite/datagrams.h"
 #include "cmd/verbs/common/ask.h"

@@ -6,9 +6,10 @@
 
 #include "cmd/base/args/rights.h"
 #include "cmd/base/colour.h"
+#include "cmd/base/console/output.h"
 #include "cmd/base/directory.h"
-#include "cmd/base/output.h"
 #include "cmd/server/answers/json.h"
+#include "cmd/verbs/client/node_directory.h"
 #include "gossip/format/identity.h"
 
 static void add_key(struct text *text, bool colour, const char *label, const uint8_t *key,

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cmd/base/console/complain.h"
 #include "cmd/verbs/common/keyed.h"
 
 struct keys_options {

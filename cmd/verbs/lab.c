@@ -10,8 +10,9 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/output.h"
 #include "cmd/base/json_writer.h"
-#include "cmd/base/output.h"
 #include "cmd/base/units.h"
 #include "cmd/lab/base/allocate.h"
 #include "cmd/lab/hand/hand.h"
@@ -347,11 +348,10 @@ static enum exit_code read_figure_lines(struct lab *lab, char *lines)
     bool has_seed = (lab->line->given & OPTION(SEED)) || lab->wish.place != &stage_sim;
     uint64_t typed = lab->line->given | (has_seed ? OPTION(SEEDS) : 0);
     struct text name = {};
-    char problem[1024] = "";
+    char *problem = lab->line->explanation.text;
     size_t set_count = 0;
     unsigned number = 0;
 
-    complain_into(problem, sizeof(problem));
     for (char *line; !lab->line->ended && (line = strsep(&lines, "\n")) != nullptr; number++) {
         size_t length = strlen(line);
         int start = 0;
@@ -361,11 +361,11 @@ static enum exit_code read_figure_lines(struct lab *lab, char *lines)
         if (sscanf(line, " # figure: %n", &start) == 0 && start > 0)
             read_figure_line(lab, line + start, typed, &set_count);
     }
-    complain_into(nullptr, 0);
     if (!lab->line->ended)
         return EXIT_OK;
     text_add_escaped(&name, lab->wish.name, strlen(lab->wish.name), TEXT_ESCAPE_TERMINAL);
     complain("lab: %s:%u:%s", name.failed ? "" : name.data, number, problem + strlen("lab:"));
+    *problem = '\0';
     text_clear(&name);
     return EXIT_DAMAGED;
 }

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "cmd/base/console/complain.h"
 #include "cmd/base/directory.h"
 #include "cmd/base/now.h"
 #include "cmd/verbs/common/ask.h"

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cmd/base/args/when.h"
+#include "cmd/base/console/complain.h"
 #include "cmd/lab/picture/export/export.h"
 #include "cmd/verbs/common/ask.h"
 #include "cmd/verbs/common/keyed.h"

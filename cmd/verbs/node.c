@@ -8,8 +8,10 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
-#include "cmd/base/output.h"
-#include "cmd/base/signals.h"
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/output.h"
+#include "cmd/base/console/signals.h"
+#include "cmd/base/secrets.h"
 #include "cmd/server/machine/notify.h"
 #include "cmd/server/machine/process.h"
 #include "cmd/server/server.h"
@@ -23,8 +25,8 @@ static int open_signals(struct gossip_server *server)
     if (sigprocmask(SIG_BLOCK, &signals, nullptr) == 0)
         server->own = signalfd(-1, &signals, SFD_NONBLOCK | SFD_CLOEXEC);
     if (server->own < 0)
-        return complain_of_errno("cannot wait for signals on", server->directory.path,
-                                 "close something and try again");
+        return explain_given(&server->explanation, "cannot wait for signals on",
+                             server->directory.path, "close something and try again");
     return GOSSIP_OK;
 }
 
@@ -63,7 +65,7 @@ static enum exit_code check(struct gossip_server *server, const struct command_l
 
     settings_print(&server->options.settings, line, &server->options, &text);
     code = output_print(&text);
-    result = server_start(server);
+    result = complain_of(server_start(server), &server->explanation);
     if (code != EXIT_OK || result < 0)
         return result < 0 ? exit_for(result) : code;
     text_add(&text, result == 0
@@ -80,7 +82,7 @@ static int serve(struct gossip_server *server)
     process_allow_descriptors(HTTP_DESCRIPTORS_WANTED);
     server->before_start = open_signals;
     server->is_command = true;
-    error = server_start(server);
+    error = complain_of(server_start(server), &server->explanation);
     if (error == GOSSIP_OK) {
         notify(server, "READY=1");
         while (gossip_server_run(server, -1) == 1 && !is_signalled(server))
@@ -95,7 +97,7 @@ static int serve(struct gossip_server *server)
 
 static enum exit_code run(struct command_line *line)
 {
-    struct gossip_server server = {.own = -1};
+    struct gossip_server server = {.own = -1, .warn = complain};
     int error = node_options_read(line, &server.options);
     enum exit_code code = line->ended ? line->code : exit_for(error);
 

@@ -8,12 +8,14 @@
 #include <unistd.h>
 
 #include "cmd/base/args/defaults.h"
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/input.h"
+#include "cmd/base/console/output.h"
 #include "cmd/base/directory.h"
-#include "cmd/base/input.h"
-#include "cmd/base/output.h"
 #include "cmd/base/text.h"
 #include "cmd/server/answers/json.h"
 #include "cmd/server/answers/plain.h"
+#include "cmd/verbs/client/node_directory.h"
 #include "cmd/verbs/common/ask.h"
 #include "gossip/base/crypto.h"
 #include "gossip/format/certificate.h"
@@ -48,6 +50,7 @@ static enum exit_code run_show(const struct command_line *line, const char *id,
 static enum exit_code find_cluster(struct command_line *line, const char *text,
                                    uint8_t ret_cluster[GOSSIP_KEY_SIZE])
 {
+    struct explanation explanation;
     struct gossip_identity *identity;
     struct directory directory;
     enum exit_code code;
@@ -64,7 +67,7 @@ static enum exit_code find_cluster(struct command_line *line, const char *text,
     code = directory_open(line->directory, EXIT_CONFIGURATION, &directory);
     if (code != EXIT_OK)
         return code;
-    code = exit_for(directory_identity(&directory, &identity));
+    code = exit_explained(directory_identity(&directory, &identity, &explanation), &explanation);
     directory_close(&directory);
     if (code != EXIT_OK)
         return code;
@@ -76,9 +79,12 @@ static enum exit_code find_cluster(struct command_line *line, const char *text,
 /* Keeps one byte more than a record may have, so that a longer file is noticed. */
 static enum exit_code read_record(const char *path, uint8_t *record, size_t *ret_size)
 {
+    struct explanation explanation;
     struct text text = {};
-    enum exit_code code = exit_for(input_read_up_to(
-        path, GOSSIP_RECORD_MAX, "name a file that `gossip proof` has written", &text));
+    enum exit_code code = exit_explained(
+        input_read_up_to(path, GOSSIP_RECORD_MAX, "name a file that `gossip proof` has written",
+                         &text, &explanation),
+        &explanation);
 
     *ret_size = text.size <= GOSSIP_RECORD_MAX ? text.size : GOSSIP_RECORD_MAX + 1;
     if (text.data)

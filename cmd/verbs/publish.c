@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cmd/base/input.h"
+#include "cmd/base/console/input.h"
 #include "cmd/verbs/common/ask.h"
 #include "cmd/verbs/common/batcher.h"
 #include "cmd/verbs/parts/publish_lines.h"

@@ -6,7 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/base/input.h"
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/input.h"
 #include "cmd/verbs/common/keyed.h"
 #include "cmd/verbs/parts/delete_prefix.h"
 
@@ -158,13 +159,13 @@ static enum exit_code delete_key(struct writing *writing, const char *key)
     if (code != EXIT_OK || !folder.is_one)
         return code == EXIT_OK ? write_key(writing, key) : code;
     if (writing->once) { /* Its first try may be why the key has no value. */
-        char ignored[64];
+        struct explanation ignored;
 
         writing->only_repeats = true;
         writing->question.status = &status;
-        complain_into(ignored, sizeof(ignored));
+        writing->question.explanation = &ignored;
         code = write_key(writing, key);
-        complain_into(nullptr, 0);
+        writing->question.explanation = nullptr;
         writing->question.status = nullptr;
     }
     if (status == 200)

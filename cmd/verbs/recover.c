@@ -10,12 +10,14 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/output.h"
 #include "cmd/base/directory.h"
-#include "cmd/base/output.h"
 #include "cmd/base/text.h"
 #include "cmd/server/answers/json.h"
 #include "cmd/server/node/health/advice.h"
 #include "cmd/verbs/client/files.h"
+#include "cmd/verbs/client/node_directory.h"
 #include "cmd/verbs/common/recover_files.h"
 #include "gossip/base/crypto.h"
 #include "gossip/format/identity.h"
@@ -173,11 +175,11 @@ static void note_limit(struct recovering *recovering, const struct gossip *gossi
 
 /* Opens a node on a store, without a network. */
 static int open_node(const struct recovering *recovering, struct gossip_store *store,
-                     struct complaint *complaint, struct gossip **ret_gossip)
+                     struct explanation *explanation, struct gossip **ret_gossip)
 {
     return directory_start(
         recovering->directory.path,
-        (struct gossip_options){.store = store, .identity = recovering->identity}, complaint,
+        (struct gossip_options){.store = store, .identity = recovering->identity}, explanation,
         nullptr, ret_gossip);
 }
 
@@ -199,11 +201,11 @@ static enum exit_code fill_store(struct recovering *recovering, struct gossip_st
     };
     struct gossip *gossip;
     enum exit_code code;
-    struct complaint complaint;
-    int error = open_node(recovering, store, &complaint, &gossip);
+    struct explanation explanation;
+    int error = open_node(recovering, store, &explanation, &gossip);
 
     if (error < 0)
-        return exit_for(complain_of(error, &complaint));
+        return exit_for(complain_of(error, &explanation));
     recovering->floor = (struct gossip_floor_recovery){.size = sizeof(recovering->floor),
                                                        .tell_lost = note_lost,
                                                        .context = recovering->lost_keys};
@@ -313,8 +315,8 @@ static int find_faults(const struct recovering *recovering, struct gossip_store 
                        uint64_t *ret_faults)
 {
     struct gossip *gossip;
-    struct complaint complaint;
-    int error = open_node(recovering, store, &complaint, &gossip);
+    struct explanation explanation;
+    int error = open_node(recovering, store, &explanation, &gossip);
 
     if (error < 0)
         return error;
@@ -399,9 +401,9 @@ static struct write_limit old_limit(const struct recovering *recovering)
     const struct directory *directory = &recovering->directory;
     struct gossip_identity *old = nullptr;
     struct write_limit limit = recovering->limit;
-    struct complaint complaint;
+    struct explanation explanation;
 
-    if (node_files_identity(directory->descriptor, directory->path, &complaint, &old) >= 0)
+    if (node_files_identity(directory->descriptor, directory->path, &explanation, &old) >= 0)
         limit = old->certificate.limit;
     gossip_identity_destroy(old);
     return limit;
@@ -584,7 +586,7 @@ static enum exit_code build(struct command_line *line, const struct recover_opti
     if (code == EXIT_OK)
         code = directory_has(directory, DIRECTORY_STORE, &recovering->had_store);
     if (code == EXIT_OK && recovering->had_store)
-        code = aside_copy(directory, options->force);
+        code = aside_copy(directory, options->force, nullptr);
     if (code == EXIT_OK && recovering->had_store)
         code = refuse_newer(recovering);
     if (code == EXIT_OK)
@@ -772,14 +774,16 @@ static enum exit_code recover(struct command_line *line, const struct recover_op
 /* Tells a node that it is the original: it had stopped because another process used its key. */
 static enum exit_code keep_key(const struct command_line *line, struct recovering *recovering)
 {
+    struct explanation explanation;
     const struct gossip_record records[] = {
         {.kind = GOSSIP_RECORD_META, .as.meta = {.name = "cloned", .number = 0}},
         {.kind = GOSSIP_RECORD_META, .as.meta = {.name = "backup", .number = 1}},
     };
     bool has_double = false;
     struct gossip_store *store;
-    enum exit_code code =
-        exit_for(directory_identity(&recovering->directory, &recovering->identity));
+    enum exit_code code = exit_explained(
+        directory_identity(&recovering->directory, &recovering->identity, &explanation),
+        &explanation);
     int error;
 
     if (code == EXIT_OK)
@@ -832,7 +836,7 @@ static enum exit_code run(struct command_line *line)
 {
     struct recover_options options;
     struct recovering recovering = {};
-    struct complaint complaint;
+    struct explanation explanation;
     enum exit_code code;
 
     if (!read_options(line, &options))
@@ -842,8 +846,8 @@ static enum exit_code run(struct command_line *line)
         return code;
     recovering.has_new_key = options.new_key;
     code = exit_for(complain_of(node_files_check_rescued(recovering.directory.descriptor,
-                                                         recovering.directory.path, &complaint),
-                                &complaint));
+                                                         recovering.directory.path, &explanation),
+                                &explanation));
     if (code == EXIT_OK)
         code = recover(line, &options, &recovering);
     if (code == EXIT_OK && options.keep_key)

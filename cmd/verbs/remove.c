@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cmd/base/args/amount.h"
+#include "cmd/base/console/complain.h"
 #include "cmd/base/directory.h"
 #include "cmd/verbs/common/ask.h"
 #include "gossip/base/crypto.h"

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cmd/base/args/when.h"
+#include "cmd/base/console/complain.h"
 #include "cmd/base/now.h"
 #include "cmd/verbs/parts/resolve_prefix.h"
 #include "gossip/base/least.h"

@@ -3,9 +3,11 @@
 
 #include <string.h>
 
-#include "cmd/base/input.h"
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/input.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/server/node/health/advice.h"
+#include "cmd/verbs/client/node_directory.h"
 #include "cmd/verbs/common/recover_files.h"
 #include "cmd/verbs/parts/kept_members.h"
 #include "cmd/verbs/verify.h"
@@ -140,7 +142,7 @@ static enum exit_code restore(const struct command_line *line, const struct dire
 static enum exit_code run(struct command_line *line)
 {
     struct directory directory;
-    struct complaint complaint;
+    struct explanation explanation;
     struct restored restored = {};
     bool has_key = false;
     enum exit_code code;
@@ -153,8 +155,8 @@ static enum exit_code run(struct command_line *line)
         return code;
     code = directory_has(&directory, DIRECTORY_KEY, &has_key);
     if (code == EXIT_OK && !has_key) {
-        code = exit_for(node_files_check(directory.descriptor, directory.path, &complaint));
-        complain("%s", complaint.text);
+        code = exit_for(node_files_check(directory.descriptor, directory.path, &explanation));
+        complain("%s", explanation.text);
     }
     if (code == EXIT_OK)
         code = aside_lock(&directory, &lock);

@@ -4,6 +4,7 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "cmd/base/console/complain.h"
 #include "cmd/verbs/common/ask.h"
 
 /* Prints each problem of the node in one line. Returns EXIT_NO if there are any. */

@@ -9,9 +9,10 @@
 #include <unistd.h>
 
 #include "cmd/base/colour.h"
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/screen.h"
+#include "cmd/base/console/signals.h"
 #include "cmd/base/now.h"
-#include "cmd/base/screen.h"
-#include "cmd/base/signals.h"
 #include "cmd/server/answers/json.h"
 #include "cmd/verbs/client/client.h"
 #include "cmd/verbs/common/ask.h"
@@ -324,7 +325,7 @@ static enum exit_code turn(struct top *top)
 static enum exit_code follow(const char *path)
 {
     struct top top = {.signals = -1, .client.socket = -1};
-    enum exit_code code = client_locate(path, EXIT_NO_NODE, &top.directory);
+    enum exit_code code = client_locate(path, EXIT_NO_NODE, &top.directory, nullptr);
     enum exit_code left;
 
     if (code != EXIT_OK)

@@ -7,10 +7,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/output.h"
+#include "cmd/base/console/signals.h"
+#include "cmd/base/console/ticker.h"
 #include "cmd/base/json_writer.h"
-#include "cmd/base/output.h"
-#include "cmd/base/signals.h"
-#include "cmd/base/ticker.h"
 #include "cmd/lab/base/allocate.h"
 #include "cmd/verbs/common/keyed.h"
 #include "cmd/verbs/common/preview.h"
@@ -274,17 +275,16 @@ static enum exit_code send_writes(struct undoing *undoing, struct batcher *batch
 static bool can_plan_again(const struct undoing *undoing, const char *directory)
 {
     struct text answer = {};
-    char ignored[64];
+    struct explanation ignored;
     enum exit_code code;
 
-    complain_into(ignored, sizeof(ignored));
     code = ask(
         &(struct ask){.method = "GET",
                       .path = "/v1/undo",
                       .arguments = {{"range", undoing->range}, {"key", undoing->plan[0].old.key}},
-                      .answer = &answer},
+                      .answer = &answer,
+                      .explanation = &ignored},
         directory);
-    complain_into(nullptr, 0);
     text_clear(&answer);
     return code == EXIT_OK;
 }

@@ -11,14 +11,16 @@
 
 #include "cmd/base/args/command.h"
 #include "cmd/base/colour.h"
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/input.h"
+#include "cmd/base/console/output.h"
 #include "cmd/base/directory.h"
-#include "cmd/base/input.h"
-#include "cmd/base/output.h"
 #include "cmd/base/text.h"
 #include "cmd/server/answers/json.h"
 #include "cmd/server/node/health/names.h"
 #include "cmd/server/node/health/subject.h"
 #include "cmd/verbs/client/files.h"
+#include "cmd/verbs/client/node_directory.h"
 
 /* The report. Faults are printed when they are found, since a damaged store may have many. */
 struct report {

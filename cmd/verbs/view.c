@@ -5,7 +5,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cmd/base/output.h"
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/output.h"
 #include "cmd/verbs/client/cursor_file.h"
 #include "cmd/verbs/common/keyed.h"
 #include "cmd/verbs/follow/view_command.h"

@@ -9,9 +9,10 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/output.h"
 #include "cmd/base/directory.h"
 #include "cmd/base/now.h"
-#include "cmd/base/output.h"
 #include "cmd/base/text.h"
 #include "cmd/server/answers/json.h"
 #include "cmd/server/api/api.h"
@@ -51,11 +52,11 @@ static enum exit_code look(const char *path, bool must_answer, uint64_t end_ms)
 
     if (!remote_is_url(path) && stat(path, &status) < 0 && errno == ENOENT)
         return EXIT_NO_NODE;
-    code = client_locate(path, EXIT_CONFIGURATION, &directory);
+    code = client_locate(path, EXIT_CONFIGURATION, &directory, nullptr);
     if (code != EXIT_OK)
         return code;
     end_ms = most(end_ms, now_ms() + LEAST_MS);
-    code = client_connect_until(&directory, end_ms, &client);
+    code = client_connect_until(&directory, end_ms, &client, nullptr);
     if (code == EXIT_OK) {
         int error = HTTP_OK;
 
@@ -87,7 +88,7 @@ static enum exit_code wait_up(const char *path, uint32_t timeout_ms, bool json)
         nanosleep(&(struct timespec){.tv_nsec = LOOK_MS * 1000000L}, nullptr);
     if (code == EXIT_NO_NODE) {
         if (remote_is_url(path))
-            remote_complain_of_absence(path);
+            remote_complain_of_absence(path, nullptr);
         else if (stat(path, &status) < 0 && strstr(path, "://"))
             complain("no node is up on %s: the URL of a node is http://HOST:PORT", path);
         else if (stat(path, &status) < 0)
@@ -134,7 +135,7 @@ static enum exit_code await_start(const char *path, uint32_t *timeout_ms)
         return code;
     if (!remote_is_url(path))
         return EXIT_OK;
-    remote_complain_of_absence(path);
+    remote_complain_of_absence(path, nullptr);
     return EXIT_NO_NODE;
 }
 

@@ -4,7 +4,7 @@
 #ifndef GOSSIP_STORE_FILE_IDENTITY_H
 #define GOSSIP_STORE_FILE_IDENTITY_H
 
-#include "store/base/explanation.h"
+#include "gossip/base/explanation.h"
 
 #include <stdint.h>
 

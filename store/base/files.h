@@ -8,9 +8,9 @@
 #ifndef GOSSIP_STORE_FILES_H
 #define GOSSIP_STORE_FILES_H
 
-#include "store/base/explanation.h"
-#include "store/base/owner.h"
+#include "gossip/base/explanation.h"
 #include "store/base/file_identity.h"
+#include "store/base/owner.h"
 
 #include <stddef.h>
 #include <stdint.h>

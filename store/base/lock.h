@@ -8,7 +8,7 @@
 #ifndef GOSSIP_STORE_LOCK_H
 #define GOSSIP_STORE_LOCK_H
 
-#include "store/base/explanation.h"
+#include "gossip/base/explanation.h"
 #include "store/base/owner.h"
 
 /* Takes the lock, or fails at once. owner gets the lock file if it is new. *ret_descriptor holds

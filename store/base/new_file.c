@@ -88,15 +88,15 @@ static const char *write_file(int at, struct owner owner, const char *name, cons
 }
 
 int new_file_write(int at, const char *path, struct owner owner, const char *name, const void *data,
-                   size_t size, struct complaint *complaint)
+                   size_t size, struct explanation *explanation)
 {
     char file[PATH_MAX + 1 + NAME_MAX];
     const char *failure;
 
     snprintf(file, sizeof(file), "%s/%s", path, name);
     failure = write_file(at, owner, name, data, size, false);
-    return failure ? complaint_of_given(complaint, failure, file,
-                                        "check the disk and who may write there, and try again")
+    return failure ? explain_given(explanation, failure, file,
+                                   "check the disk and who may write there, and try again")
                    : GOSSIP_OK;
 }
 

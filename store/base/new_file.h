@@ -17,9 +17,9 @@ int new_file_create(int at, struct owner owner, const char *name);
 [[nodiscard]] bool new_file_rename(int at, const char *from, const char *to);
 
 /* Creates a file with data[size], durably: after a crash it is complete or missing. It must not
- * exist yet. Returns an enum gossip_error, and fills complaint. */
+ * exist yet. Returns an enum gossip_error, and fills explanation. */
 [[nodiscard]] int new_file_write(int at, const char *path, struct owner owner, const char *name,
-                                 const void *data, size_t size, struct complaint *complaint);
+                                 const void *data, size_t size, struct explanation *explanation);
 
 /* The same, but it replaces a file of this name. On failure returns false, see errno. */
 [[nodiscard]] bool new_file_replace(int at, struct owner owner, const char *name, const void *data,

@@ -3,13 +3,13 @@
  * The command and gossip_directory_open() share this, so that they accept and refuse the same.
  *
  * directory is a descriptor, and path is its name for people. A function that fails returns an enum
- * gossip_error and fills complaint.
+ * gossip_error and fills explanation.
  */
 #ifndef GOSSIP_STORE_NODE_FILES_H
 #define GOSSIP_STORE_NODE_FILES_H
 
+#include "gossip/base/explanation.h"
 #include "gossip/gossip.h"
-#include "store/base/explanation.h"
 #include "store/base/owner.h"
 
 #include <limits.h>
@@ -36,35 +36,27 @@
     "%s: its files were deleted or replaced while in use; %s; or, to go on without those writes, " \
     "move that copy away"
 
-/* What is wrong, where, and what to do next. It has room to name the longest path twice. */
-struct complaint {
-    char text[3 * PATH_MAX];
-};
-
-/* Formats like printf, and returns error. */
-int complaint_set(struct complaint *complaint, int error, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
-
 /* Explains the error in errno: "what path: reason; next". Returns its enum gossip_error. */
-int complaint_of_errno(struct complaint *complaint, const char *what, const char *path,
-                       const char *next);
+int explain_errno(struct explanation *explanation, const char *what, const char *path,
+                  const char *next);
 
 /* The same for a path that the caller has given, so a missing one is INVALID. Never EXISTS. */
-int complaint_of_given(struct complaint *complaint, const char *what, const char *path,
-                       const char *next);
+int explain_given(struct explanation *explanation, const char *what, const char *path,
+                  const char *next);
 
 /* Explains an error of making a key, and returns it. verb begins the text. */
-int complaint_of_making_key(struct complaint *complaint, const char *verb, int error);
+int explain_making_key(struct explanation *explanation, const char *verb, int error);
 
 /* Opens the directory, and returns its descriptor. NOT_FOUND only if nothing is at path. next
  * says what the user can do after another error. */
-int node_files_open(const char *path, const char *next, struct complaint *complaint);
+int node_files_open(const char *path, const char *next, struct explanation *explanation);
 
 /* The user who gets new files in the directory. */
 struct owner node_files_owner(const char *path);
 
 /* Whether there is a file of any type called name: 1 or 0. */
-int node_files_has(int directory, const char *path, const char *name, struct complaint *complaint);
+int node_files_has(int directory, const char *path, const char *name,
+                   struct explanation *explanation);
 
 /* Whether a node has used the directory for --readers or --writers, and it is no node's own. */
 bool node_files_are_shared(int directory);
@@ -73,19 +65,19 @@ bool node_files_are_shared(int directory);
 void node_files_tell_rescued(const char *store, struct explanation *ret_explanation);
 
 /* INVALID while there is such a copy: the store's files lack writes that were acknowledged. */
-int node_files_check_rescued(int directory, const char *path, struct complaint *complaint);
+int node_files_check_rescued(int directory, const char *path, struct explanation *explanation);
 
 /* NOT_FOUND unless both the key and the SQLite store are there; and the check above. */
-int node_files_check(int directory, const char *path, struct complaint *complaint);
+int node_files_check(int directory, const char *path, struct explanation *explanation);
 
 /* Reads the node's key. PERMISSION (also if others may use it), INVALID (not a key), FORGED,
  * NOT_FOUND, IO, NOMEM (also if no descriptor is left). */
-int node_files_identity(int directory, const char *path, struct complaint *complaint,
+int node_files_identity(int directory, const char *path, struct explanation *explanation,
                         struct gossip_identity **ret_identity);
 
 /* Reads a cluster's key from the file path, with the same checks. If is_given, a user has
  * named it: then it may also be "-", a pipe, or a file of mode 0440. */
-int node_files_cluster(const char *path, bool is_given, struct complaint *complaint,
+int node_files_cluster(const char *path, bool is_given, struct explanation *explanation,
                        struct gossip_cluster **ret_cluster);
 
 /* Whether directory has a socket, but none of the files of a node; and what to say then. */

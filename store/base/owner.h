@@ -6,7 +6,7 @@
 #ifndef GOSSIP_STORE_OWNER_H
 #define GOSSIP_STORE_OWNER_H
 
-#include "store/base/explanation.h"
+#include "gossip/base/explanation.h"
 
 #include <sys/types.h>
 

@@ -4,8 +4,8 @@
 #ifndef GOSSIP_STORE_RECORD_H
 #define GOSSIP_STORE_RECORD_H
 
+#include "gossip/base/explanation.h"
 #include "gossip/store.h"
-#include "store/base/explanation.h"
 
 /* Most bytes that a store takes as a value, body or context. Far above the limits of the protocol,
  * and far below those of SQLite. */

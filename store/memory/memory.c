@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "gossip/base/builtin_store.h"
+#include "gossip/base/explanation.h"
 #include "gossip/gossip.h"
-#include "store/base/explanation.h"
 #include "store/base/process.h"
 #include "store/base/record.h"
 #include "store/memory/memory_table.h"

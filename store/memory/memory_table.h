@@ -4,8 +4,8 @@
 #ifndef GOSSIP_STORE_MEMORY_TABLE_H
 #define GOSSIP_STORE_MEMORY_TABLE_H
 
+#include "gossip/base/explanation.h"
 #include "gossip/store.h"
-#include "store/base/explanation.h"
 
 struct memory_entry;
 

@@ -7,8 +7,8 @@
 #ifndef GOSSIP_STORE_FILE_CLOCK_H
 #define GOSSIP_STORE_FILE_CLOCK_H
 
+#include "gossip/base/explanation.h"
 #include "gossip/store.h"
-#include "store/base/explanation.h"
 
 /* Writes the clock of a memory store. The caller frees *ret_text. INVALID (two authors have the
  * same id), NOMEM. */

@@ -18,8 +18,8 @@
 #ifndef GOSSIP_STORE_FILE_STATE_H
 #define GOSSIP_STORE_FILE_STATE_H
 
+#include "gossip/base/explanation.h"
 #include "gossip/store.h"
-#include "store/base/explanation.h"
 
 /* Identifies the content of a clock file. */
 struct file_content {

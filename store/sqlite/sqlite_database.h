@@ -5,8 +5,8 @@
 #ifndef GOSSIP_STORE_SQLITE_DATABASE_H
 #define GOSSIP_STORE_SQLITE_DATABASE_H
 
+#include "gossip/base/explanation.h"
 #include "gossip/store.h"
-#include "store/base/explanation.h"
 #include "store/base/files.h"
 #include "store/sqlite/sqlite_lengths.h"
 #include "store/sqlite/sqlite_waiter.h"

@@ -8,7 +8,7 @@
 #ifndef GOSSIP_STORE_SQLITE_FILE_H
 #define GOSSIP_STORE_SQLITE_FILE_H
 
-#include "store/base/explanation.h"
+#include "gossip/base/explanation.h"
 #include "store/base/files.h"
 #include "store/sqlite/sqlite_database.h"
 

@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "gossip/base/explanation.h"
 #include "gossip/gossip.h"
-#include "store/base/explanation.h"
 #include "store/wrappers/wrapper.h"
 
 struct logging_store {

@@ -15,7 +15,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cmd/base/child.h"
+#include "cmd/base/console/child.h"
 #include "cmd/base/text_file.h"
 #include "tests/benchmarks/node.h"
 #include "tests/benchmarks/players.h"
@@ -52,7 +52,8 @@ static void insist(bool holds, const char *complaint)
 static void read_file(const char *path, struct text *ret_text)
 {
     text_clear(ret_text);
-    insist(text_file_read(path, FILE_MAX, "run this in an empty directory", ret_text) == GOSSIP_OK,
+    insist(text_file_read(path, FILE_MAX, "run this in an empty directory", ret_text,
+                          &(struct explanation){}) == GOSSIP_OK,
            "a file is missing");
     text_add(ret_text, "");
 }

@@ -2,6 +2,7 @@
  * of our own stands in for the node, and answers when it has been asked for a sign of life, or
  * never. */
 #include "cmd/verbs/client/client.h"
+#include "cmd/verbs/client/node_directory.h"
 
 #include <setjmp.h>
 #include <signal.h>

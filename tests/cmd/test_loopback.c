@@ -119,7 +119,8 @@ static void test_listen(void **)
     int client;
 
     assert_null(loopback_read("127.0.0.1:0", &address));
-    assert_int_equal(loopback_listen("--http", &address, &listener, &bound), GOSSIP_OK);
+    assert_int_equal(
+        loopback_listen("--http", &address, &listener, &bound, &(struct explanation){}), GOSSIP_OK);
     assert_int_not_equal(bound.port, 0);
     assert_true(address_is_loopback(&bound));
     size = address_to_socket(&bound, &peer);

@@ -16,6 +16,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "cmd/base/console/complain.h"
 #include "cmd/verbs/common/request.h"
 #include "tests/support/scratch.h"
 
@@ -41,7 +42,8 @@ __attribute__((format(printf, 2, 3))) static struct outcome type(const struct co
     struct outcome outcome = {};
     char *words[WORDS_MAX + 1] = {};
     char *rest = kept + kept_size;
-    struct command_line line = {.command = command, .words = words};
+    struct command_line line = {.command = command, .words = words, .warn = complain};
+    FILE *real = stderr;
     va_list arguments;
 
     va_start(arguments, format);
@@ -55,9 +57,12 @@ __attribute__((format(printf, 2, 3))) static struct outcome type(const struct co
         for (char *blank; (blank = strchr(words[i], '~')) != nullptr;)
             *blank = ' ';
     }
-    complain_into(outcome.said, sizeof(outcome.said));
+    stderr = fmemopen(outcome.said, sizeof(outcome.said) - 1, "w");
     outcome.code = command->run ? command->run(&line) : request_run(&line);
-    complain_into(nullptr, 0);
+    if (*line.explanation.text)
+        complain("%s", line.explanation.text);
+    fclose(stderr);
+    stderr = real;
     outcome.wants_help = line.wants_help;
     return outcome;
 }
@@ -196,14 +201,11 @@ static void test_a_second_value_is_refused(void **)
         for (const struct command_option *row = commands[verb]->options; row && row->name; row++) {
             char values[][2] = {"a", "a", "b"};
             struct command_line line = {.command = commands[verb]};
-            char said[1024] = "";
 
-            complain_into(said, sizeof(said));
             for (size_t i = 0; i < 3 && row->value; i++) {
                 command_line_set(&line, row, values[i]);
                 assert_int_equal(line.ended, i == 2 && !row->repeats);
             }
-            complain_into(nullptr, 0);
         }
     }
     expect_usage(command_find("delete"), type(command_find("delete"), "--prefix a/ --prefix b/"),

@@ -15,6 +15,7 @@
 #include <sys/un.h>
 
 #include "cmd/server/server.h"
+#include "cmd/verbs/client/node_directory.h"
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
 #include "gossip/renewal.h"

@@ -43,10 +43,8 @@ static void test_unsafe_options_are_refused(void **)
         bool is_read;
 
         snprintf(texts[2], sizeof(texts[2]), "%s", i == 0 ? "--restorable" : rows[i - 1]);
-        complain_into(why, sizeof(why));
         is_read = node_options_read(&line, &options) == GOSSIP_OK;
         settings_clear(&options.settings);
-        complain_into(nullptr, 0);
         if (is_read != (i == 0))
             fail_msg("%s", texts[2]);
     }

@@ -819,7 +819,9 @@ static char *read_reference(const char *from, const char *to)
     const char *start;
     char *part;
 
-    assert_int_equal(text_file_read(DOCS "/reference/lab.md", SCRIPT_SIZE_MAX, "", &page), EXIT_OK);
+    assert_int_equal(text_file_read(DOCS "/reference/lab.md", SCRIPT_SIZE_MAX, "", &page,
+                                    &(struct explanation){}),
+                     EXIT_OK);
     start = strstr(page.data, from);
     assert_true(start && strstr(start, to));
     part = room_copy(start, (size_t)(strstr(start, to) - start));

@@ -26,7 +26,7 @@
 #include "tests/support/scratch.h"
 
 static struct gossip_table *table;
-static struct complaint complaint;
+static struct explanation explanation;
 static struct explanation explanation;
 
 static int count_record(void *context, const struct gossip_record *)
@@ -201,7 +201,7 @@ static void make_keys(void)
 static int read_key(const char *path, bool is_given)
 {
     struct gossip_cluster *cluster = nullptr;
-    int error = node_files_cluster(path, is_given, &complaint, &cluster);
+    int error = node_files_cluster(path, is_given, &explanation, &cluster);
 
     gossip_cluster_destroy(cluster);
     return error;
@@ -222,7 +222,7 @@ static void test_key_that_others_can_use_is_refused(void **)
     assert_int_equal(read_key("-", false), GOSSIP_ERR_NOT_FOUND);
     assert_int_equal(mkfifo("pipe", 0600), 0);
     assert_int_equal(read_key("pipe", false), GOSSIP_ERR_INVALID);
-    assert_non_null(strstr(complaint.text, "is not a file"));
+    assert_non_null(strstr(explanation.text, "is not a file"));
     assert_int_equal(read_key(".", true), GOSSIP_ERR_INVALID);
 }
 
@@ -245,7 +245,7 @@ static void test_root_follows_only_harmless_links(void **)
         assert_int_equal(read_key(names[i], true), GOSSIP_ERR_PERMISSION);
         if (i == 0)
             make_file("store.db", "", 0600); /* A harmless file after the link hides nothing. */
-        assert_int_equal(node_files_open(".", "", &complaint), GOSSIP_ERR_PERMISSION);
+        assert_int_equal(node_files_open(".", "", &explanation), GOSSIP_ERR_PERMISSION);
         unlink("store.db");
         unlink(names[i]);
     }

@@ -12,9 +12,9 @@
 #include "cmd/base/args/service.h"
 #include "cmd/base/secrets.h"
 #include "cmd/base/text.h"
+#include "gossip/base/explanation.h"
 #include "gossip/base/hex.h"
 #include "gossip/base/least.h"
-#include "store/base/explanation.h"
 
 const struct command_option command_option_dir = {
     .name = "dir",
@@ -38,8 +38,9 @@ void command_line_refuse(struct command_line *line, const char *format, ...)
     if (line->file && *line->file)
         text_print(&escaped, "%s, line %zu: ", line->file, line->line_number);
     text_add_escaped(&escaped, message, strlen(message), TEXT_ESCAPE_TERMINAL);
-    complain("%s: %s; see `gossip %s --help`", line->command->name,
-             escaped.failed ? "usage" : escaped.data, line->command->name);
+    if (!line->ended)
+        explanation_set(&line->explanation, "%s: %s; see `gossip %s --help`", line->command->name,
+                        escaped.failed ? "usage" : escaped.data, line->command->name);
     text_clear(&escaped);
     line->ended = true;
     line->code = line->file ? EXIT_CONFIGURATION : EXIT_USAGE;
@@ -220,9 +221,10 @@ void command_line_set(struct command_line *line, const struct command_option *op
                             "command for each",
                             option->name);
     else if (is_another)
-        complain("%s: %s%s--%s takes one value, so %s is not used, but the later %s",
-                 line->command->name, line->file ? line->file : "", line->file ? ": " : "",
-                 option->name, before, value);
+        warning_give(line->warn, &line->explanation,
+                     "%s: %s%s--%s takes one value, so %s is not used, but the later %s",
+                     line->command->name, line->file ? line->file : "", line->file ? ": " : "",
+                     option->name, before, value);
     line->option = option;
     line->values[index] = line->value = value;
 }
@@ -400,7 +402,7 @@ static void choose_directory(struct command_line *line)
     }
 }
 
-/* Many complaints quote the directory, so such a URL must not get as far. */
+/* Many messages quote the directory, so such a URL must not get as far. */
 static bool may_have_token(const char *directory)
 {
     const char *rest = directory + strcspn(directory, ":/");

@@ -7,6 +7,7 @@
 #include "cmd/base/args/option.h"
 #include "cmd/base/exit.h"
 #include "cmd/base/json_fields.h"
+#include "cmd/base/warning.h"
 #include "gossip/limits.h"
 
 /* Groups of verbs, in the order of the reference. Each has a page in the manual. */
@@ -99,6 +100,8 @@ struct command_line {
     bool ended; /* Do nothing more: exit with code, after the help if it is wanted. */
     bool wants_help;
     enum exit_code code;
+    struct explanation explanation; /* Of the first refusal; else empty, or a warning. */
+    warner *warn;
 };
 
 /* The options that verbs share. */
@@ -136,7 +139,7 @@ bool command_line_check_arguments(struct command_line *line, int minimum, int ma
 /* Checks only the directory, and chooses the default if none is named. */
 bool command_line_check_directory(struct command_line *line);
 
-/* Prints an error about the command line and sets line->ended. */
+/* Explains an error in the command line, and sets line->ended. */
 void command_line_refuse(struct command_line *line, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 

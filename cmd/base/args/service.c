@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "store/base/explanation.h"
+#include "gossip/base/explanation.h"
 #include "store/base/lock.h"
 #include "store/base/node_files.h"
 
@@ -106,15 +106,17 @@ static void refuse(struct command_line *line, const struct services *services)
     const char *verb = line->command->name;
 
     if (strcmp(verb, "node") == 0)
-        complain("node: this machine's node in %s is a service; `sudo systemctl start gossip@%s` "
-                 "starts it",
-                 services->first, shell_word(service_name(services->first)).text);
+        explanation_set(
+            &line->explanation,
+            "node: this machine's node in %s is a service; `sudo systemctl start gossip@%s` "
+            "starts it",
+            services->first, shell_word(service_name(services->first)).text);
     else
-        complain("%s: %s; to use %s, add --dir %s%s", verb,
-                 services->count > 1 ? "this machine's nodes are services"
-                                     : "this machine's node is a service",
-                 services->count > 1 ? "the first" : "it", shell_word(services->first).text,
-                 services->is_closed ? ", and run the command with sudo" : "");
+        explanation_set(&line->explanation, "%s: %s; to use %s, add --dir %s%s", verb,
+                        services->count > 1 ? "this machine's nodes are services"
+                                            : "this machine's node is a service",
+                        services->count > 1 ? "the first" : "it", shell_word(services->first).text,
+                        services->is_closed ? ", and run the command with sudo" : "");
     line->ended = true;
     line->code = EXIT_NO_NODE;
 }
@@ -132,8 +134,9 @@ bool service_takes_over(struct command_line *line, const char *usual)
         return false;
     if (is_one_of(line, makers) || (usual && has_node(usual))) {
         if (usual && !is_in_use(usual))
-            complain("%s: this works on %s, not on the service's node; for that, add --dir %s",
-                     line->command->name, usual, shell_word(services.first).text);
+            warning_give(line->warn, &line->explanation,
+                         "%s: this works on %s, not on the service's node; for that, add --dir %s",
+                         line->command->name, usual, shell_word(services.first).text);
         return false;
     }
     if (services.count == 1 && !services.is_closed && is_one_of(line, readers))

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "cmd/base/args/nearest.h"
-#include "cmd/base/input.h"
 #include "cmd/base/secrets.h"
 #include "cmd/base/text_file.h"
 #include "gossip/base/array.h"
@@ -29,14 +28,14 @@ static bool reserve(struct settings *settings, size_t more)
     return items != nullptr;
 }
 
-static int no_memory(void)
+static int no_memory(struct command_line *line)
 {
-    complain("no memory for the options; free some and try again");
-    return GOSSIP_ERR_NOMEM;
+    return explain(&line->explanation, GOSSIP_ERR_NOMEM,
+                   "no memory for the options; free some and try again");
 }
 
 /* Adds line's last option. A relative path in a file begins at that file's directory. */
-static int add(struct settings *settings, const struct command_line *line)
+static int add(struct settings *settings, struct command_line *line)
 {
     const char *slash = line->file ? strrchr(line->file, '/') : nullptr;
     bool is_path = line->option->offers == OFFER_FILE || line->option->offers == OFFER_DIRECTORY;
@@ -44,7 +43,7 @@ static int add(struct settings *settings, const struct command_line *line)
     struct text value = {};
 
     if (!reserve(settings, 1))
-        return no_memory();
+        return no_memory(line);
     if (line->value) {
         if (slash && is_path && *line->value && *line->value != '/')
             text_add_bytes(&value, line->file, (size_t)(slash + 1 - line->file));
@@ -54,7 +53,7 @@ static int add(struct settings *settings, const struct command_line *line)
         text_clear(&value);
     }
     settings->items[settings->count++] = setting;
-    return line->value && !setting.copy ? no_memory() : GOSSIP_OK;
+    return line->value && !setting.copy ? no_memory(line) : GOSSIP_OK;
 }
 
 /* ---- Files. ---- */
@@ -173,12 +172,14 @@ static int read_text(struct settings *settings, struct command_line *line, char 
 static int read_file(struct settings *settings, struct command_line *line, const char *path)
 {
     struct text text = {};
-    int error = text_file_read(path, FILE_MAX, "name a configuration file", &text);
+    int error =
+        text_file_read(path, FILE_MAX, "name a configuration file", &text, &line->explanation);
 
     if (error == GOSSIP_OK &&
         (text.size > FILE_MAX || (text.size > 0 && strlen(text.data) < text.size))) {
-        complain("%s is not a text of at most 64 KiB; name a configuration file", input_name(path));
-        error = GOSSIP_ERR_INVALID;
+        error = explain(&line->explanation, GOSSIP_ERR_INVALID,
+                        "%s is not a text of at most 64 KiB; name a configuration file",
+                        input_name(path));
     }
     line->file = input_name(path);
     if (error == GOSSIP_OK)
@@ -234,7 +235,7 @@ static int apply(struct settings *settings, struct command_line *line, void *fie
     }
     line->directory = directory;
     if (!unused)
-        return no_memory();
+        return no_memory(line);
     free(unused);
     return line->ended ? GOSSIP_ERR_INVALID : GOSSIP_OK;
 }
@@ -252,7 +253,7 @@ static int try_value(struct command_line *line, size_t size)
     line->value = nullptr;
     free(copy);
     free(unused);
-    return has_memory ? GOSSIP_OK : no_memory();
+    return has_memory ? GOSSIP_OK : no_memory(line);
 }
 
 int settings_read(struct settings *settings, struct command_line *line, void *fields, size_t size)
@@ -273,7 +274,7 @@ int settings_read(struct settings *settings, struct command_line *line, void *fi
             error = read_file(settings, line, typed.items[i].value);
     if (!reserve(settings, typed.count + 1)) {
         settings_clear(&typed);
-        return no_memory();
+        return no_memory(line);
     }
     for (size_t i = 0; i < typed.count; i++)
         settings->items[settings->count++] = typed.items[i];

@@ -31,8 +31,8 @@ struct settings {
 option_reader settings_read_file;
 
 /* Like command_line_read(), with the files that the words name. fields[size] has the defaults. Its
- * texts are lent from settings and from the words. Returns an enum gossip_error, and complains of
- * it: INVALID (also for --help), PERMISSION, IO, NOMEM. Clear settings in any case. */
+ * texts are lent from settings and from the words. Returns an enum gossip_error, and explains it in
+ * line: INVALID (also for --help), PERMISSION, IO, NOMEM. Clear settings in any case. */
 int settings_read(struct settings *settings, struct command_line *line, void *fields, size_t size);
 
 /* The same for a text in place of the words, which has the lines of one file and is cut up. */

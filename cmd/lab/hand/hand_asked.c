@@ -14,6 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cmd/base/console/complain.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/base/units.h"
 #include "cmd/lab/base/allocate.h"
@@ -371,6 +372,7 @@ static bool do_down(struct hand *hand, const struct guest *guest, struct hand_an
     run_finish(hand->wish, hand->script, 0, stage, run);
     what->code = run_write_files(&hand->results, run->report.place, hand->wish->seed, run);
     what->code = results_finish(&hand->results, first_error(what->code, written));
+    run_tell_of_results(&hand->results);
     if (what->code == EXIT_OK && !run->outcome.passed)
         what->code = EXIT_NO;
     if (guest->is_json)

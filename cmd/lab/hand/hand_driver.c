@@ -13,9 +13,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "cmd/base/console/complain.h"
 #include "cmd/lab/base/allocate.h"
 #include "cmd/lab/sim/judge/judge.h"
-#include "store/base/explanation.h"
+#include "gossip/base/explanation.h"
 
 constexpr int LOOK_MS = 1000;
 constexpr int REST_MS = 200; /* Between looks when the nodes can no longer be asked. */
@@ -202,6 +203,7 @@ static void clear(struct hand *hand, bool is_ready)
     if (hand->epoll >= 0)
         close(hand->epoll);
     free(hand->path);
+    run_tell_of_results(&hand->results);
     results_clear(&hand->results);
     run_clear(&hand->run);
 }
@@ -224,6 +226,8 @@ enum exit_code hand_drive(const struct run_wish *wish, struct script *script,
                           .waiting = -1};
     run_open(&hand->run, script);
     hand->stage = wish->place->open(script, 0, &hand->run.journal);
+    if (hand->stage)
+        hand->stage->warn = complain;
     if (hand->stage && start(hand) && make_files(hand)) {
         again.name = hand->path;
         is_ready = tell_ready(hand, socket);

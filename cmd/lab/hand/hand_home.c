@@ -1,5 +1,6 @@
 /* The files by which an experiment by hand is found: a lock, a socket and a log in the directory of
  * results. */
+#include "cmd/base/console/complain.h"
 #include "cmd/lab/hand/hand_state.h"
 #include "cmd/lab/local/stage_local.h"
 

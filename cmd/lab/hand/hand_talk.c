@@ -8,7 +8,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "cmd/base/output.h"
+#include "cmd/base/console/output.h"
 #include "cmd/lab/base/allocate.h"
 
 bool hand_send(int socket, const void *data, size_t size)

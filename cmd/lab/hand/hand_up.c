@@ -13,7 +13,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cmd/base/child.h"
+#include "cmd/base/console/child.h"
+#include "cmd/base/console/complain.h"
 #include "cmd/base/kernel.h"
 #include "cmd/lab/base/allocate.h"
 

@@ -176,17 +176,14 @@ static bool write_results(struct gossip_sim *sim, const char *out, bool has_fail
 {
     const struct text script = {.data = sim->script.text, .size = sim->script.size};
     struct results results = {};
-    char complaint[2048] = "";
     enum exit_code code;
 
-    complain_into(complaint, sizeof(complaint));
     code = results_begin(out, "sim", &script, &results);
     if (code == EXIT_OK)
         code = run_write_files(&results, sim->run.report.place, sim->seed, &sim->run);
     code = results_end(&results, code);
-    complain_into(nullptr, 0);
     if (code != EXIT_OK) {
-        text_print(&sim->explanation, "%s\n", complaint);
+        text_print(&sim->explanation, "%s\n", results.explanation.text);
     } else if (has_failed) {
         text_add(&sim->explanation, "as a page: gossip lab report ");
         text_add_quoted(&sim->explanation, results.directory);

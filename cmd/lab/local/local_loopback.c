@@ -1,5 +1,6 @@
 /* Nodes on loopback addresses, all with one port. This needs no root, and only the nodes themselves
  * cut links. */
+#include "cmd/base/console/complain.h"
 #include "cmd/lab/local/local_state.h"
 
 #include <arpa/inet.h>

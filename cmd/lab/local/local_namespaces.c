@@ -24,7 +24,8 @@
 #include <sys/mount.h>
 #include <unistd.h>
 
-#include "cmd/base/child.h"
+#include "cmd/base/console/child.h"
+#include "cmd/base/console/complain.h"
 #include "cmd/lab/base/allocate.h"
 
 constexpr int PPM = 1000000;

@@ -14,7 +14,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cmd/base/child.h"
+#include "cmd/base/console/child.h"
+#include "cmd/base/console/complain.h"
 #include "cmd/lab/base/allocate.h"
 
 #define PREFIX "gossip-lab"

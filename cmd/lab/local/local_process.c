@@ -11,7 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cmd/base/child.h"
+#include "cmd/base/console/child.h"
 
 constexpr int ENDING_MS = 2000; /* A node that has stopped answering ends within this time. */
 constexpr int LOOK_MS = 5;

@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cmd/base/child.h"
+#include "cmd/base/console/child.h"
 #include "cmd/base/now.h"
 #include "cmd/lab/base/allocate.h"
 #include "cmd/lab/sim/script/topology.h"
@@ -154,14 +154,14 @@ static bool spawn_with(struct local *local, unsigned number, const struct settin
 
 bool local_spawn(struct local *local, unsigned number)
 {
-    char error[SCRIPT_ERROR_MAX];
+    struct explanation explanation;
     struct node_options options;
     struct text lines = {};
     bool is_good;
 
     script_config(local->script, number, local->base.configured, local_add_name, local, &lines);
-    is_good = node_options_read_text(room_text(&lines), &options, error, sizeof(error)) >= 0 ||
-              local_refuse(local, "%s", error);
+    is_good = node_options_read_text(room_text(&lines), &options, &explanation) >= 0 ||
+              local_refuse(local, "%s", explanation.text);
     if (is_good && local->network->prepare)
         is_good = local->network->prepare(local, options.join_count > 0 || options.advertise);
     local->nodes[number].payload_max = options.node.payload_max;

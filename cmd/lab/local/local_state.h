@@ -5,6 +5,7 @@
 #define GOSSIP_LAB_LOCAL_STATE_H
 
 #include "cmd/base/directory.h"
+#include "cmd/base/exit.h"
 #include "cmd/lab/local/stage_local.h"
 #include "cmd/lab/sim/play/stage.h"
 #include "cmd/verbs/client/client.h"

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cmd/base/console/complain.h"
 #include "cmd/base/text_file.h"
 #include "cmd/lab/base/allocate.h"
 #include "cmd/lab/picture/old_statements.h"
@@ -615,8 +616,10 @@ static enum exit_code read_picture(const char *directory, double shown_count,
 
 static enum exit_code read_text(const char *directory, const char *name, struct text *ret_text)
 {
+    struct explanation explanation;
     char *path = folder_path(directory, name);
-    enum exit_code code = exit_for(text_file_read(path, TEXT_FILE_MAX, NEXT, ret_text));
+    enum exit_code code = exit_explained(
+        text_file_read(path, TEXT_FILE_MAX, NEXT, ret_text, &explanation), &explanation);
 
     if (code == EXIT_OK && ret_text->size > TEXT_FILE_MAX) {
         complain("%s is larger than %d MiB; use fewer expectations", path, TEXT_FILE_MAX >> 20);

@@ -6,7 +6,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cmd/base/output.h"
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/output.h"
 
 #define NEXT "name another file after --junit"
 

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cmd/base/console/complain.h"
 #include "cmd/base/text.h"
 #include "cmd/base/text_file.h"
 #include "cmd/lab/run/ready.h"
@@ -21,6 +22,7 @@ const struct ready_script *ready_find(const char *name)
 
 enum exit_code run_read(const char *name, struct text *ret_text)
 {
+    struct explanation explanation;
     const struct ready_script *ready = ready_find(name);
     struct stat file;
 
@@ -39,7 +41,9 @@ enum exit_code run_read(const char *name, struct text *ret_text)
         text_clear(&escaped);
         return EXIT_CONFIGURATION;
     }
-    return exit_for(text_file_read(name, SCRIPT_SIZE_MAX, "name the file of a script", ret_text));
+    return exit_explained(
+        text_file_read(name, SCRIPT_SIZE_MAX, "name the file of a script", ret_text, &explanation),
+        &explanation);
 }
 
 /* A value that the script does not use is a typing error. */

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "cmd/base/child.h"
+#include "cmd/base/console/child.h"
 #include "cmd/lab/run/failure_signature.h"
 #include "cmd/lab/run/workers.h"
 

@@ -7,8 +7,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/output.h"
 #include "cmd/base/json_writer.h"
-#include "cmd/base/output.h"
 #include "cmd/lab/base/allocate.h"
 #include "cmd/lab/sim/play/lines.h"
 
@@ -134,7 +135,7 @@ void run_print_verdict(const struct run_wish *wish, const struct run *run, bool 
         lines_verdict(&run->report, shown);
 }
 
-enum exit_code run_write_verdicts(const struct run_wish *wish, const struct results *results,
+enum exit_code run_write_verdicts(const struct run_wish *wish, struct results *results,
                                   enum exit_code code, const struct verdicts *verdicts)
 {
     struct text text = {.failed = verdicts->lines.failed};
@@ -165,6 +166,13 @@ enum exit_code run_begin_results(const struct run_wish *wish, const struct text 
     return code;
 }
 
+void run_tell_of_results(struct results *results)
+{
+    if (*results->explanation.text)
+        complain("%s", results->explanation.text);
+    *results->explanation.text = '\0';
+}
+
 enum exit_code run_write(const struct run_wish *wish, const struct script *script, struct run *run,
                          const struct verdicts *seeds, struct results *ret_results)
 {
@@ -180,6 +188,7 @@ enum exit_code run_write(const struct run_wish *wish, const struct script *scrip
             code = run_write_verdicts(wish, ret_results, code, seeds);
     }
     code = results_end(ret_results, code);
+    run_tell_of_results(ret_results);
     if (run)
         run->report.directory = ret_results->directory;
     return code;

@@ -79,7 +79,7 @@ enum exit_code run_write(const struct run_wish *wish, const struct script *scrip
  * removes the statements that the failure does not need, saves the rest in results, and shows it:
  * after a text, or inside a JSON object (run_shrink.c). */
 enum exit_code run_conclude(const struct run_wish *wish, const struct run *run,
-                            const struct results *results, struct text *summary);
+                            struct results *results, struct text *summary);
 void run_end_progress(void);
 
 /* Plays the script with one seed, and shows the results. */
@@ -106,6 +106,9 @@ enum exit_code run_suite(struct run_wish *wish, const struct run_suite *suite);
 
 /* ---- What they share. ---- */
 
+/* Prints what has gone wrong with the results since the last call. */
+void run_tell_of_results(struct results *results);
+
 /* results_begin(), and a suite learns of the directory. */
 enum exit_code run_begin_results(const struct run_wish *wish, const struct text *script,
                                  struct results *ret_results);
@@ -114,7 +117,7 @@ enum exit_code run_begin_results(const struct run_wish *wish, const struct text 
  * with_parameters: the saved script will still have them. */
 void run_print_verdict(const struct run_wish *wish, const struct run *run, bool with_parameters,
                        struct text *saved, struct text *shown);
-enum exit_code run_write_verdicts(const struct run_wish *wish, const struct results *results,
+enum exit_code run_write_verdicts(const struct run_wish *wish, struct results *results,
                                   enum exit_code code, const struct verdicts *verdicts);
 
 /* Adds "gossip lab run DIRECTORY/FILE --on PLACE". directory may be NULL. */

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cmd/base/output.h"
+#include "cmd/base/console/output.h"
 #include "cmd/lab/run/reduce.h"
 
 static void tell_progress(void *, const char *line)
@@ -83,7 +83,7 @@ static void tell_suite(const struct run_wish *wish, const struct run *run)
 }
 
 enum exit_code run_conclude(const struct run_wish *wish, const struct run *run,
-                            const struct results *results, struct text *summary)
+                            struct results *results, struct text *summary)
 {
     struct text shrunk = {};
     struct text again = {};
@@ -100,6 +100,7 @@ enum exit_code run_conclude(const struct run_wish *wish, const struct run *run,
     shrink(run, &shrunk);
     if (results->directory)
         written = results_write(results, "shrunk.lab", &shrunk);
+    run_tell_of_results(results);
     if (results->directory && written == EXIT_OK) {
         run_print_command(wish, results->directory, "shrunk.lab", &again);
         text_print(&again, " --seed %" PRIu64, run->report.seed);

@@ -9,10 +9,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cmd/base/child.h"
+#include "cmd/base/console/child.h"
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/output.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/base/now.h"
-#include "cmd/base/output.h"
 #include "cmd/lab/run/junit.h"
 #include "cmd/lab/run/workers.h"
 

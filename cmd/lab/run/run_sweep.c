@@ -135,7 +135,9 @@ static enum exit_code write_sweep(struct study *study)
         code = results_save(results, code, "summary.txt", &text);
         code = run_write_verdicts(study->wish, results, code, &study->series.verdicts);
     }
-    return results_end(results, code);
+    code = results_end(results, code);
+    run_tell_of_results(results);
+    return code;
 }
 
 /* The first failure gets a directory of its own, like any single run. */
@@ -151,7 +153,7 @@ static enum exit_code write_results(struct study *study)
     return first_error(code, write_sweep(study));
 }
 
-static enum exit_code show(const struct study *study)
+static enum exit_code show(struct study *study)
 {
     struct text text = {};
 

@@ -7,8 +7,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cmd/base/child.h"
-#include "cmd/base/output.h"
+#include "cmd/base/console/child.h"
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/output.h"
 #include "cmd/lab/base/allocate.h"
 #include "cmd/lab/run/workers.h"
 

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/base/console/complain.h"
 #include "cmd/base/exit.h"
 #include "cmd/base/units.h"
 #include "cmd/lab/base/allocate.h"

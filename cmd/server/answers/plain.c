@@ -14,9 +14,9 @@
 #include "cmd/server/node/health/problems.h"
 #include "cmd/server/node/health/shortage.h"
 #include "cmd/server/node/health/verdict.h"
+#include "gossip/base/explanation.h"
 #include "gossip/base/hex.h"
 #include "gossip/library/host.h"
-#include "store/base/explanation.h"
 
 constexpr int TIME_WIDTH = 24; /* 2026-01-02T03:04:05.678Z */
 /* A longer clock does not widen its column: such a line is not aligned. */

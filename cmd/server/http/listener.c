@@ -9,15 +9,15 @@
 
 #define UNFINISHED DIRECTORY_SOCKET ".new"
 
-int listener_check(const struct directory *directory)
+int listener_check(const struct directory *directory, struct explanation *explanation)
 {
     struct stat status;
 
     if (fstatat(directory->descriptor, DIRECTORY_SOCKET, &status, AT_SYMLINK_NOFOLLOW) < 0 ||
         S_ISSOCK(status.st_mode))
         return GOSSIP_OK;
-    complain("%s/%s is there and is no socket; move it away", directory->path, DIRECTORY_SOCKET);
-    return GOSSIP_ERR_INVALID;
+    return explain(explanation, GOSSIP_ERR_INVALID, "%s/%s is there and is no socket; move it away",
+                   directory->path, DIRECTORY_SOCKET);
 }
 
 /* The directory's group, and no other user. */
@@ -39,11 +39,12 @@ bool listener_admits_group(const struct directory *directory)
            socket.st_gid == place.st_gid;
 }
 
-int listener_open(const struct directory *directory, bool is_shared, int *ret_socket)
+int listener_open(const struct directory *directory, bool is_shared, int *ret_socket,
+                  struct explanation *explanation)
 {
     struct sockaddr_un address;
     socklen_t size;
-    int error = listener_check(directory);
+    int error = listener_check(directory, explanation);
     int descriptor = -1;
     int bound;
     struct file_path path;
@@ -77,7 +78,8 @@ int listener_open(const struct directory *directory, bool is_shared, int *ret_so
     return GOSSIP_OK;
 
 fail:
-    error = complain_of_errno("cannot make the socket", path.text, "check who may write there");
+    error = explain_given(explanation, "cannot make the socket", path.text,
+                          "check who may write there");
     if (descriptor >= 0)
         close(descriptor);
     return error;
@@ -91,10 +93,11 @@ bool listener_is_gone(const struct directory *directory)
            errno == ENOENT && fstat(directory->descriptor, &status) == 0 && status.st_nlink > 0;
 }
 
-int listener_replace(const struct directory *directory, bool is_shared, int socket)
+int listener_replace(const struct directory *directory, bool is_shared, int socket,
+                     struct explanation *explanation)
 {
     int fresh = -1;
-    int error = listener_open(directory, is_shared, &fresh);
+    int error = listener_open(directory, is_shared, &fresh, explanation);
 
     if (error < 0)
         return error;

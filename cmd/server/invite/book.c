@@ -94,7 +94,8 @@ static bool read_lines(struct typed *typed, struct invite_book *book)
     return true;
 }
 
-int book_read(const struct directory *directory, struct invite_book *ret_book)
+int book_read(const struct directory *directory, struct invite_book *ret_book,
+              struct explanation *explanation)
 {
     struct file_path path = directory_path(directory, DIRECTORY_INVITATIONS);
     struct text text = {};
@@ -107,12 +108,12 @@ int book_read(const struct directory *directory, struct invite_book *ret_book)
     ret_book->count = 0;
     if (has_file)
         error = text_file_read(path.text, (size_t)(INVITATIONS_MAX + 1) * LINE_SIZE,
-                               "check who may read it", &text);
+                               "check who may read it", &text, explanation);
     typed_begin(&typed, text.data, text.size);
     if (error == GOSSIP_OK && has_file && !read_lines(&typed, ret_book)) {
-        complain("%s is damaged in line %zu; remove it, which takes all invitations back",
-                 path.text, typed.line);
-        error = GOSSIP_ERR_DAMAGED;
+        error = explain(explanation, GOSSIP_ERR_DAMAGED,
+                        "%s is damaged in line %zu; remove it, which takes all invitations back",
+                        path.text, typed.line);
     }
     text_clear(&text);
     return error;

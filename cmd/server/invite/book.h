@@ -7,6 +7,7 @@
 
 #include "cmd/base/directory.h"
 #include "cmd/server/invite/datagrams.h"
+#include "gossip/base/explanation.h"
 
 constexpr int INVITATIONS_MAX = 256;
 constexpr int INVITE_USES_MAX = 10000;
@@ -37,7 +38,8 @@ struct invite_book {
 };
 
 /* Reads the directory's file, if there is one. directory is lent. Prints an error. */
-int book_read(const struct directory *directory, struct invite_book *ret_book);
+int book_read(const struct directory *directory, struct invite_book *ret_book,
+              struct explanation *explanation);
 
 struct invitation *book_find(struct invite_book *book, const uint8_t id[INVITE_ID_SIZE]);
 

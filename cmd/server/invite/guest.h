@@ -14,6 +14,7 @@ constexpr int GUEST_TIMEOUT_MS = 10000;
 
 struct guest {
     const char *verb; /* For errors. */
+    warner *warn;
     struct invite_line line;
     const struct directory *directory;
     const char *name;
@@ -28,22 +29,24 @@ struct guest {
     char answered[INVITE_ADDRESSES_SIZE]; /* Is set to the address at which the inviter is. */
 };
 
-/* Makes a key and has it admitted. *ret_identity is the caller's. Prints an error. While the
+/* Makes a key and has it admitted. *ret_identity is the caller's. While the
  * inviter may have admitted the key, it stays in DIRECTORY_NEXT_KEY, and the next call asks for the
  * same one. Call guest_forget_key() after the identity is saved. */
-int guest_ask(struct guest *guest, struct gossip_identity **ret_identity);
-void guest_forget_key(const struct directory *directory);
+int guest_ask(struct guest *guest, struct gossip_identity **ret_identity,
+              struct explanation *explanation);
+void guest_forget_key(const struct directory *directory, warner *warn,
+                      struct explanation *explanation);
 
 /* After guest_ask() has got through by UDP: calls the invitation's URL once, if it has one. Warns
- * if that fails, while the user can still mend it at home. Takes at most three seconds. */
+ * if that fails, while the user can still mend it at home, so warn must be set. Takes at most three
+ * seconds. */
 void guest_try_url(const struct guest *guest);
 
 /* Save the inviter's key and addresses (store/inviter_file.h); and an identity in place of the
- * node's own, after which the next key is forgotten. Both print an error: for the second it begins
- * with what.
- */
-[[nodiscard]] int guest_save_inviter(const struct guest *guest);
+ * node's own, after which the next key is forgotten. The explanation of the second begins with
+ * what. */
+[[nodiscard]] int guest_save_inviter(const struct guest *guest, struct explanation *explanation);
 int guest_replace_key(const struct directory *directory, const struct gossip_identity *identity,
-                      const char *what);
+                      const char *what, warner *warn, struct explanation *explanation);
 
 #endif

@@ -101,22 +101,22 @@ static void close_both(struct gossip_transport *transport)
 }
 
 int inviter_open(const struct directory *directory, const struct gossip_identity *identity,
-                 struct gossip_transport **transport, struct inviter **ret_inviter)
+                 struct gossip_transport **transport, struct inviter **ret_inviter,
+                 struct explanation *explanation)
 {
     static const struct gossip_transport_ops ops = {poll_fd,    receive,  send_on,
                                                     address_of, stats_of, close_both};
     struct inviter *inviter = calloc(1, sizeof(*inviter));
 
-    if (!inviter) {
-        complain("no memory to start a node; free some and try again");
-        return GOSSIP_ERR_NOMEM;
-    }
+    if (!inviter)
+        return explain(explanation, GOSSIP_ERR_NOMEM,
+                       "no memory to start a node; free some and try again");
     inviter->base.ops = &ops;
     inviter->inner = *transport;
     inviter->identity = identity;
     *transport = &inviter->base;
     *ret_inviter = inviter;
-    return book_read(directory, &inviter->book);
+    return book_read(directory, &inviter->book, explanation);
 }
 
 struct invite_book *inviter_book(struct inviter *inviter)
@@ -133,8 +133,8 @@ static int choose_signer(const struct inviter *inviter, const struct gossip *gos
 {
     struct file_path path = directory_path(inviter->book.directory, DIRECTORY_CLUSTER);
     struct gossip_cluster *cluster = nullptr;
-    struct complaint complaint;
-    int error = node_files_cluster(path.text, false, &complaint, &cluster);
+    struct explanation explanation;
+    int error = node_files_cluster(path.text, false, &explanation, &cluster);
     int own = admit_check(gossip, nullptr, rights);
 
     if (error >= 0)
@@ -151,9 +151,9 @@ static struct gossip_cluster *read_cluster(void *inviter)
     struct file_path path =
         directory_path(((struct inviter *)inviter)->book.directory, DIRECTORY_CLUSTER);
     struct gossip_cluster *cluster = nullptr;
-    struct complaint complaint;
+    struct explanation explanation;
 
-    (void)node_files_cluster(path.text, false, &complaint, &cluster); /* Most nodes have none. */
+    (void)node_files_cluster(path.text, false, &explanation, &cluster); /* Most nodes have none. */
     return cluster;
 }
 

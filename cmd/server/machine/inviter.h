@@ -7,13 +7,15 @@
 
 #include "cmd/server/invite/book.h"
 #include "cmd/server/node/log.h"
+#include "gossip/base/explanation.h"
 
 struct inviter;
 
 /* Reads the directory's invitations, and replaces *transport by one that wraps it. Closing that one
  * also frees *ret_inviter. directory and identity are lent until then. Prints an error. */
 int inviter_open(const struct directory *directory, const struct gossip_identity *identity,
-                 struct gossip_transport **transport, struct inviter **ret_inviter);
+                 struct gossip_transport **transport, struct inviter **ret_inviter,
+                 struct explanation *explanation);
 
 struct invite_book *inviter_book(struct inviter *inviter);
 

@@ -10,6 +10,7 @@
 
 #include "cmd/base/exit.h"
 #include "gossip/format/datagram.h"
+#include "store/base/node_files.h"
 #include "transport/address.h"
 
 constexpr int LAN_PORT = 17001;
@@ -157,21 +158,20 @@ static bool open_socket(struct lan_sockets *lan, int family)
                      &(struct epoll_event){.events = EPOLLIN}) == 0;
 }
 
-int lan_sockets_open(const struct gossip_address *bound, struct lan_medium **ret_medium)
+int lan_sockets_open(const struct gossip_address *bound, struct lan_medium **ret_medium,
+                     struct explanation *explanation)
 {
     struct lan_sockets *lan;
 
-    if (address_is_loopback(bound)) {
-        complain("--lan needs an address that other machines reach, but the node listens on "
-                 "loopback; use --listen :%u",
-                 (unsigned)bound->port);
-        return GOSSIP_ERR_INVALID;
-    }
+    if (address_is_loopback(bound))
+        return explain(explanation, GOSSIP_ERR_INVALID,
+                       "--lan needs an address that other machines reach, but the node listens on "
+                       "loopback; use --listen :%u",
+                       (unsigned)bound->port);
     lan = malloc(sizeof(*lan));
-    if (!lan) {
-        complain("no memory for --lan; free some and try again");
-        return GOSSIP_ERR_NOMEM;
-    }
+    if (!lan)
+        return explain(explanation, GOSSIP_ERR_NOMEM,
+                       "no memory for --lan; free some and try again");
     *ret_medium = &lan->base;
     *lan = (struct lan_sockets){
         .base = {gossip_system_time(), epoll_create1(EPOLL_CLOEXEC), list, broadcast, receive},
@@ -179,11 +179,12 @@ int lan_sockets_open(const struct gossip_address *bound, struct lan_medium **ret
     if (lan->base.poll_fd >= 0 && open_socket(lan, OF_IPV4) && open_socket(lan, OF_IPV6))
         return GOSSIP_OK;
     if (errno != EADDRINUSE)
-        return complain_of_errno("cannot open the sockets of", "--lan",
-                                 "close something and try again");
-    complain("--lan needs UDP port %d, which is taken; stop what uses it (\"ss -ulnp\" names it)",
-             LAN_PORT);
-    return GOSSIP_ERR_IN_USE;
+        return explain_given(explanation, "cannot open the sockets of", "--lan",
+                             "close something and try again");
+    return explain(
+        explanation, GOSSIP_ERR_IN_USE,
+        "--lan needs UDP port %d, which is taken; stop what uses it (\"ss -ulnp\" names it)",
+        LAN_PORT);
 }
 
 void lan_sockets_close(struct lan_medium *medium)

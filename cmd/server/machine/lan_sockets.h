@@ -7,10 +7,12 @@
 #define CMD_LAN_SOCKETS_H
 
 #include "cmd/server/node/lan.h"
+#include "gossip/base/explanation.h"
 
 /* For a node that listens at bound. Prints an error: INVALID (it listens on loopback), IN_USE, IO,
  * NOMEM. Close *ret_medium in either case; NULL is allowed. */
-int lan_sockets_open(const struct gossip_address *bound, struct lan_medium **ret_medium);
+int lan_sockets_open(const struct gossip_address *bound, struct lan_medium **ret_medium,
+                     struct explanation *explanation);
 void lan_sockets_close(struct lan_medium *medium);
 
 #endif

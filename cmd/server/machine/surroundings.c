@@ -44,7 +44,7 @@ static bool watch(const struct machine *machine, int descriptor)
                                        &(struct epoll_event){.events = EPOLLIN}) == 0;
 }
 
-int surroundings_open(struct surroundings **ret_around)
+int surroundings_open(struct surroundings **ret_around, struct explanation *explanation)
 {
     struct machine *machine = calloc(1, sizeof(*machine));
     int error = GOSSIP_ERR_NOMEM;
@@ -66,9 +66,9 @@ int surroundings_open(struct surroundings **ret_around)
                                 watch(machine, resolver_poll_fd(machine->resolver))))
         error = GOSSIP_ERR_IO;
     if (error < 0)
-        complain("cannot look after the nodes to join: %s; close something and try again",
-                 gossip_strerror(error));
-    return error;
+        return explain(explanation, error,
+                       "cannot look after the nodes to join: %s; close something and try again",
+                       gossip_strerror(error));
 }
 
 void surroundings_close(struct surroundings *around)

@@ -7,6 +7,7 @@
 
 #include "cmd/base/obstacle.h"
 #include "cmd/base/resolver.h"
+#include "gossip/base/explanation.h"
 #include "gossip/gossip.h"
 
 struct surroundings {
@@ -31,7 +32,7 @@ struct surroundings {
 };
 
 /* Prints an error: NOMEM, IO. Close *ret_around in either case; NULL is allowed. */
-int surroundings_open(struct surroundings **ret_around);
+int surroundings_open(struct surroundings **ret_around, struct explanation *explanation);
 void surroundings_close(struct surroundings *around);
 
 #endif

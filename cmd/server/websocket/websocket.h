@@ -10,13 +10,14 @@
 
 #include "cmd/server/node/health/subject.h"
 #include "cmd/server/websocket/host.h"
+#include "gossip/base/explanation.h"
 
 struct websocket;
 
 /* Replaces *transport by one that wraps it, and that owns *ret_websocket. Takes listener over, also
  * after an error; -1: there is none. Prints NOMEM. */
 int websocket_open(int listener, struct gossip_transport **transport,
-                   struct websocket **ret_websocket);
+                   struct websocket **ret_websocket, struct explanation *explanation);
 
 /* Calls url, which is lent and valid, after delay_ms. member is the key that is expected there, or
  * NULL; then url is called until it has answered, also if it was added before with a key. Returns

@@ -8,9 +8,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/ticker.h"
 #include "cmd/base/kernel.h"
 #include "cmd/base/now.h"
-#include "cmd/base/ticker.h"
 #include "cmd/verbs/client/remote.h"
 #include "store/base/files.h"
 #include "store/base/lock.h"
@@ -98,16 +99,23 @@ static int open_process(int descriptor)
 }
 
 enum exit_code client_locate(const char *path, enum exit_code missing,
-                             struct directory *ret_directory)
+                             struct directory *ret_directory, struct explanation *explanation)
 {
-    if (!remote_is_url(path))
-        return directory_open(path, missing, ret_directory);
-    *ret_directory = (struct directory){.path = path, .descriptor = -1};
-    return remote_check(path);
+    struct explanation failure;
+    int error;
+
+    if (remote_is_url(path)) {
+        *ret_directory = (struct directory){.path = path, .descriptor = -1};
+        return remote_check(path, explanation);
+    }
+    error = directory_find(path, ret_directory, &failure);
+    if (error < 0)
+        complain_to(explanation, "%s", failure.text);
+    return error == GOSSIP_ERR_NOT_FOUND ? missing : exit_for(error);
 }
 
 static enum exit_code connect_to_socket(const struct directory *directory,
-                                        struct client *ret_client)
+                                        struct client *ret_client, struct explanation *explanation)
 {
     struct sockaddr_un address;
     socklen_t size;
@@ -116,8 +124,8 @@ static enum exit_code connect_to_socket(const struct directory *directory,
     enum exit_code code;
 
     if (descriptor < 0)
-        return complain_of_system("cannot make a socket for", directory->path,
-                                  "close something and try again");
+        return complain_of_system_to(explanation, "cannot make a socket for", directory->path,
+                                     "close something and try again");
     directory_address(directory, DIRECTORY_SOCKET, &address, &size);
     if (connect(descriptor, (const struct sockaddr *)&address, size) == 0) {
         *ret_client = (struct client){.socket = descriptor, .process = open_process(descriptor)};
@@ -128,27 +136,27 @@ static enum exit_code connect_to_socket(const struct directory *directory,
         return EXIT_NO_NODE;
     }
     path = directory_path(directory, DIRECTORY_SOCKET);
-    code = complain_of_system("cannot speak with the node on", path.text,
-                              "ask as the user who runs it");
+    code = complain_of_system_to(explanation, "cannot speak with the node on", path.text,
+                                 "ask as the user who runs it");
     close(descriptor);
     return code;
 }
 
 enum exit_code client_connect(const struct directory *directory, struct client *ret_client)
 {
-    return client_connect_until(directory, UINT64_MAX, ret_client);
+    return client_connect_until(directory, UINT64_MAX, ret_client, nullptr);
 }
 
 enum exit_code client_connect_until(const struct directory *directory, uint64_t until_ms,
-                                    struct client *ret_client)
+                                    struct client *ret_client, struct explanation *explanation)
 {
     struct text headers = {};
     enum exit_code code;
     int descriptor;
 
     if (!remote_is_url(directory->path))
-        return connect_to_socket(directory, ret_client);
-    code = remote_connect(directory->path, until_ms, &descriptor, &headers);
+        return connect_to_socket(directory, ret_client, explanation);
+    code = remote_connect(directory->path, until_ms, &descriptor, &headers, explanation);
     if (code == EXIT_OK)
         *ret_client = (struct client){.socket = descriptor, .process = -1, .headers = headers};
     else
@@ -231,17 +239,21 @@ int client_head(struct client *client, struct http_head *ret_head)
 }
 
 void client_complain_of_stranger(const struct client *client, const char *path, int error,
-                                 const char *next)
+                                 const char *next, struct explanation *explanation)
 {
     if (error == HTTP_ERR_MALFORMED)
-        complain("what listens in %s does not answer as a node does; %s", path, next);
+        complain_to(explanation, "what listens in %s does not answer as a node does; %s", path,
+                    next);
     else if (error == HTTP_ERR_AWAY)
-        complain("the proxy on %s gets no answer from the node (HTTP status %d); %s", path,
-                 client->foreign_status, next);
+        complain_to(explanation,
+                    "the proxy on %s gets no answer from the node (HTTP status %d); %s", path,
+                    client->foreign_status, next);
     else
-        complain("a proxy or another server on %s has answered the request (HTTP status %d), and "
-                 "not the node's API, or a proxy has dropped the header Gossip-Exit; %s",
-                 path, client->foreign_status, next);
+        complain_to(
+            explanation,
+            "a proxy or another server on %s has answered the request (HTTP status %d), and "
+            "not the node's API, or a proxy has dropped the header Gossip-Exit; %s",
+            path, client->foreign_status, next);
 }
 
 int client_body(struct client *client, void *buffer, size_t capacity)

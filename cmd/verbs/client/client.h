@@ -5,6 +5,7 @@
 #define CMD_CLIENT_H
 
 #include "cmd/base/directory.h"
+#include "cmd/base/exit.h"
 #include "cmd/base/text.h"
 #include "cmd/verbs/client/http_reader.h"
 
@@ -25,20 +26,22 @@ struct client {
     int foreign_status;       /* Of the last answer that was not the node's. */
 };
 
+/* Calls with an explanation treat it as complain_to() does. */
+
 /* From now on, each wait for a node times out while descriptor is readable, such as a signalfd. */
 void client_time_out_at(int descriptor);
 
 /* Like directory_open(), but path may also be a URL. That gives a directory without a descriptor,
  * which is good only for client_connect() and directory_close(). */
 enum exit_code client_locate(const char *path, enum exit_code missing,
-                             struct directory *ret_directory);
+                             struct directory *ret_directory, struct explanation *explanation);
 
 /* Connects to the node. Returns EXIT_NO_NODE, without an error message, if no node listens. */
 enum exit_code client_connect(const struct directory *directory, struct client *ret_client);
 
 /* The same, but a name or a host that has not answered by until_ms counts as no node. */
 enum exit_code client_connect_until(const struct directory *directory, uint64_t until_ms,
-                                    struct client *ret_client);
+                                    struct client *ret_client, struct explanation *explanation);
 void client_close(struct client *client);
 
 /* A token or cursor of thousands of authors is too long for an argument. If it is longer than this,
@@ -62,7 +65,7 @@ int client_body(struct client *client, void *buffer, size_t capacity);
 
 /* Prints that something else than the node has answered. error is MALFORMED, AWAY or FOREIGN. */
 void client_complain_of_stranger(const struct client *client, const char *path, int error,
-                                 const char *next);
+                                 const char *next, struct explanation *explanation);
 
 /* Waits until the node's process has ended, if process is known; or has let go of the store. On a
  * timeout, prints an error and returns EXIT_TIMED_OUT. */

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cmd/base/console/complain.h"
 #include "cmd/base/text_file.h"
 #include "gossip/base/typed.h"
 #include "gossip/gossip.h"
@@ -48,6 +49,7 @@ enum exit_code cursor_file_lock(const char *path, const char *ending, bool is_qu
 
 enum exit_code cursor_file_read(const char *path, struct text *ret_cursor)
 {
+    struct explanation explanation;
     struct typed typed;
     const char *line;
     const char *rest;
@@ -57,7 +59,9 @@ enum exit_code cursor_file_read(const char *path, struct text *ret_cursor)
 
     if (access(path, F_OK) < 0 && errno == ENOENT)
         return EXIT_OK;
-    code = exit_for(text_file_read(path, CURSOR_MAX, "check who may read it", ret_cursor));
+    code = exit_explained(
+        text_file_read(path, CURSOR_MAX, "check who may read it", ret_cursor, &explanation),
+        &explanation);
     if (code != EXIT_OK)
         return code;
     typed_begin(&typed, ret_cursor->data, ret_cursor->size);

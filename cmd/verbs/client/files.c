@@ -8,36 +8,46 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cmd/base/child.h"
-#include "cmd/base/input.h"
-#include "cmd/base/signals.h"
+#include "cmd/base/console/child.h"
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/input.h"
+#include "cmd/base/console/signals.h"
 #include "cmd/lab/base/allocate.h"
+#include "cmd/verbs/client/node_directory.h"
 #include "gossip/format/identity.h"
 #include "gossip/format/opening.h"
 #include "gossip/retention.h"
 #include "store/sqlite/sqlite.h"
 
-enum exit_code files_open(const struct directory *directory, struct complaint *ret_locked,
-                          struct files *ret_files)
+int files_try(const struct directory *directory, struct explanation *explanation,
+              struct files *ret_files)
 {
-    struct complaint complaint;
     struct files files = {};
-    int error = directory_identity(directory, &files.identity);
+    int error = directory_identity(directory, &files.identity, explanation);
 
     if (error == GOSSIP_OK)
-        error = directory_try_store(directory, ret_locked ? ret_locked : &complaint, &files.store);
-    if (error == GOSSIP_ERR_LOCKED && !ret_locked)
-        complain_of(error, &complaint);
+        error = directory_open_store(directory_files(directory), directory->path, DIRECTORY_STORE,
+                                     GOSSIP_SQLITE_OPEN, explanation, &files.store);
     if (error == GOSSIP_OK)
-        error = complain_of(directory_start(directory->path,
-                                            (struct gossip_options){.store = files.store,
-                                                                    .identity = files.identity},
-                                            &complaint, &files.saver, &files.gossip),
-                            &complaint);
+        error = directory_start(
+            directory->path,
+            (struct gossip_options){.store = files.store, .identity = files.identity}, explanation,
+            &files.saver, &files.gossip);
     if (error < 0)
         files_close(&files);
     *ret_files = files;
-    return exit_for(error);
+    return error;
+}
+
+enum exit_code files_open(const struct directory *directory, struct explanation *ret_locked,
+                          struct files *ret_files)
+{
+    struct explanation own;
+    struct explanation *explanation = ret_locked ? ret_locked : &own;
+    int error = files_try(directory, explanation, ret_files);
+
+    return error == GOSSIP_ERR_LOCKED && ret_locked ? EXIT_LOCKED
+                                                    : exit_explained(error, explanation);
 }
 
 /* Takes from a store's first records whose it is. */

@@ -21,8 +21,12 @@ struct files {
 
 /* Prints errors. But with ret_locked, if another process uses the store, it writes the message
  * there, and returns EXIT_LOCKED. */
-enum exit_code files_open(const struct directory *directory, struct complaint *ret_locked,
+enum exit_code files_open(const struct directory *directory, struct explanation *ret_locked,
                           struct files *ret_files);
+
+/* The same, but it prints nothing, and returns an enum gossip_error. */
+int files_try(const struct directory *directory, struct explanation *explanation,
+              struct files *ret_files);
 
 /* Copies the file backup to a new file in a directory, and opens that copy for reading, without the
  * node's key. The identity then has no secrets. Prints errors. */

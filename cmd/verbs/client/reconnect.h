@@ -7,6 +7,8 @@
 
 #include <stdint.h>
 
+#include "gossip/base/explanation.h"
+
 struct client;
 
 /* Begins as zero, and lasts over all requests of a follower. */
@@ -19,6 +21,6 @@ struct reconnect {
 /* Call this with the status of each answer of the node on path. Returns whether to ask again after
  * a pause, instead of ending with that answer. Only then it may read the body. */
 bool reconnect_outlasts(struct reconnect *reconnect, struct client *client, const char *path,
-                        int status);
+                        int status, struct explanation *explanation);
 
 #endif

@@ -9,6 +9,7 @@
 #include <sys/time.h>
 #include <unistd.h>
 
+#include "cmd/base/console/complain.h"
 #include "cmd/base/now.h"
 #include "cmd/base/resolver.h"
 #include "cmd/base/text_file.h"
@@ -49,19 +50,21 @@ static const char *read_url(const char *url, char ret_host[HOST_SIZE])
 }
 
 /* The complaint does not quote the URL, which may have a token. */
-enum exit_code remote_check(const char *url)
+enum exit_code remote_check(const char *url, struct explanation *explanation)
 {
     char host[HOST_SIZE];
     const char *fault = read_url(url, host);
 
     if (fault)
-        complain("the URL of a node is http://HOST:PORT: %s", fault);
+        complain_to(explanation, "the URL of a node is http://HOST:PORT: %s", fault);
     return fault ? EXIT_USAGE : EXIT_OK;
 }
 
 /* We read the file for each connection, so that a verb that runs for long finds a new token. */
-static enum exit_code add_token(const char *url, struct text *headers)
+static enum exit_code add_token(const char *url, struct text *headers,
+                                struct explanation *explanation)
 {
+    struct explanation failure;
     const char *file = getenv("GOSSIP_API_TOKEN_FILE");
     const char *token = getenv("GOSSIP_API_TOKEN");
     enum exit_code code = EXIT_OK;
@@ -71,22 +74,28 @@ static enum exit_code add_token(const char *url, struct text *headers)
     if ((!token || !*token) && file && *file) {
         /* We do not quote a name that is no file's, because it may be the token itself. */
         if (access(file, F_OK) != 0) {
-            complain("cannot find the file that GOSSIP_API_TOKEN_FILE names: %s; a token itself "
-                     "belongs in GOSSIP_API_TOKEN",
-                     strerror(errno));
+            complain_to(explanation,
+                        "cannot find the file that GOSSIP_API_TOKEN_FILE names: %s; a token itself "
+                        "belongs in GOSSIP_API_TOKEN",
+                        strerror(errno));
             return EXIT_CONFIGURATION;
         }
-        if (text_file_read(file, TOKEN_FILE_MAX, "check GOSSIP_API_TOKEN_FILE", &content) < 0)
+        if (text_file_read(file, TOKEN_FILE_MAX, "check GOSSIP_API_TOKEN_FILE", &content,
+                           &failure) < 0) {
+            complain_to(explanation, "%s", failure.text);
             code = EXIT_CONFIGURATION;
+        }
         token = content.data;
     }
     token = token ? token + strspn(token, BLANKS) : "";
     while (token[size] > ' ' && token[size] <= '~')
         size++;
     if (code == EXIT_OK && (size == 0 || token[size + strspn(token + size, BLANKS)])) {
-        complain("the node on %s needs a token: put one, and nothing else, into GOSSIP_API_TOKEN, "
-                 "or into a file that GOSSIP_API_TOKEN_FILE names",
-                 url);
+        complain_to(
+            explanation,
+            "the node on %s needs a token: put one, and nothing else, into GOSSIP_API_TOKEN, "
+            "or into a file that GOSSIP_API_TOKEN_FILE names",
+            url);
         code = EXIT_CONFIGURATION;
     }
     if (code == EXIT_OK)
@@ -141,11 +150,12 @@ static void look_up(const char *host, uint64_t until_ms, struct resolver_answer 
 
 /* A name that is not known counts as an absent node: that of a container ends with it. */
 enum exit_code remote_connect(const char *url, uint64_t until_ms, int *ret_socket,
-                              struct text *ret_headers)
+                              struct text *ret_headers, struct explanation *explanation)
 {
     struct resolver_answer found;
     char host[HOST_SIZE];
-    enum exit_code code = read_url(url, host) ? remote_check(url) : add_token(url, ret_headers);
+    enum exit_code code = read_url(url, host) ? remote_check(url, explanation)
+                                              : add_token(url, ret_headers, explanation);
 
     if (code != EXIT_OK)
         return code;
@@ -160,15 +170,16 @@ enum exit_code remote_connect(const char *url, uint64_t until_ms, int *ret_socke
         if (*ret_socket >= 0)
             return EXIT_OK;
         if (errno == EMFILE || errno == ENFILE || errno == ENOMEM)
-            return complain_of_system("cannot make a socket for", url,
-                                      "close something and try again");
+            return complain_of_system_to(explanation, "cannot make a socket for", url,
+                                         "close something and try again");
     }
     return EXIT_NO_NODE;
 }
 
-void remote_complain_of_absence(const char *url)
+void remote_complain_of_absence(const char *url, struct explanation *explanation)
 {
-    complain(
+    complain_to(
+        explanation,
         "no node answers on %s; check the host and the port, and that the node runs with --api",
         url);
 }

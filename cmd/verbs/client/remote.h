@@ -7,6 +7,7 @@
 
 #include "cmd/base/exit.h"
 #include "cmd/base/text.h"
+#include "gossip/base/explanation.h"
 
 /* A verb that waits for such a node tries so often. */
 constexpr int REMOTE_RETRY_MS = 200;
@@ -15,14 +16,14 @@ constexpr int REMOTE_RETRY_MS = 200;
 bool remote_is_url(const char *path);
 
 /* Checks that a URL is http://HOST:PORT, and complains otherwise. */
-enum exit_code remote_check(const char *url);
+enum exit_code remote_check(const char *url, struct explanation *explanation);
 
 /* Connects, and adds the headers Host and Authorization to ret_headers. Returns EXIT_NO_NODE,
  * without an error message, if nothing answers there, or not by until_ms. */
 enum exit_code remote_connect(const char *url, uint64_t until_ms, int *ret_socket,
-                              struct text *ret_headers);
+                              struct text *ret_headers, struct explanation *explanation);
 
 /* Says that nothing answers. */
-void remote_complain_of_absence(const char *url);
+void remote_complain_of_absence(const char *url, struct explanation *explanation);
 
 #endif

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/base/console/complain.h"
 #include "cmd/lab/base/allocate.h"
 #include "cmd/server/answers/json.h"
 
@@ -83,11 +84,11 @@ static enum exit_code take_line(struct batcher *batcher, const struct batcher_it
     if (result.dot || (begins(line, UNMET) && item->row.condition != GOSSIP_ALWAYS)) {
         code = batcher->take(batcher->taker, &result);
     } else if (code != EXIT_OK && json_read_error(line, strlen(line), &text)) {
-        complain("%s", room_text(&text));
+        complain_to(batcher->question.explanation, "%s", room_text(&text));
         take_unconfirmed(batcher, item, line);
     } else {
-        complain("cannot read the answer of the node on %s; %s", batcher->directory,
-                 batcher->question.unsure);
+        complain_to(batcher->question.explanation, "cannot read the answer of the node on %s; %s",
+                    batcher->directory, batcher->question.unsure);
         code = EXIT_INPUT_OUTPUT;
     }
     text_clear(&text);

@@ -2,7 +2,7 @@
  * Sends many puts and deletes to a running node, in batches that share commits. A row gets a
  * request of its own if it is too large for a batch.
  *
- * The calls complain of each error. After one, only batcher_clear() may follow.
+ * The calls report each error as ask() does. After one, only batcher_clear() may follow.
  */
 #ifndef CMD_BATCHER_H
 #define CMD_BATCHER_H

@@ -3,7 +3,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cmd/base/output.h"
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/output.h"
 #include "gossip/format/frame.h"
 
 void keyed_read_prefix(struct command_line *line, void *field)
@@ -29,10 +30,11 @@ bool keyed_check(struct command_line *line, const char *key)
     return !line->ended;
 }
 
-static enum exit_code complain_of_answer(const char *directory)
+static enum exit_code complain_of_answer(const struct ask *question, const char *directory)
 {
-    complain("cannot read the answer of the node on %s; check its version, and free some memory",
-             directory);
+    complain_to(question->explanation,
+                "cannot read the answer of the node on %s; check its version, and free some memory",
+                directory);
     return EXIT_INPUT_OUTPUT;
 }
 
@@ -48,7 +50,7 @@ enum exit_code keyed_get(struct ask question, const char *directory, const char 
     code = ask(&question, directory);
     if (code != EXIT_OK || json_read_values(ret_answer->data, ret_answer->size, ret_values))
         return code;
-    return complain_of_answer(directory);
+    return complain_of_answer(&question, directory);
 }
 
 struct lines {
@@ -84,7 +86,7 @@ enum exit_code keyed_ask_lines(struct ask question, const char *directory, keyed
     question.taker = &lines;
     code = ask(&question, directory);
     text_clear(&lines.line);
-    return code == EXIT_OK && lines.is_unreadable ? complain_of_answer(directory) : code;
+    return code == EXIT_OK && lines.is_unreadable ? complain_of_answer(&question, directory) : code;
 }
 
 struct printing {

@@ -4,9 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/ticker.h"
 #include "cmd/base/exit.h"
 #include "cmd/base/json_writer.h"
-#include "cmd/base/ticker.h"
 #include "cmd/base/units.h"
 #include "cmd/lab/base/allocate.h"
 

@@ -8,6 +8,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "cmd/base/console/complain.h"
+#include "cmd/verbs/client/node_directory.h"
 #include "store/base/lock.h"
 
 constexpr int COPY_BLOCK = 65536;
@@ -39,15 +41,14 @@ static enum exit_code move(const struct directory *directory, const char *from, 
 enum exit_code aside_lock(const struct directory *directory, int *ret_lock)
 {
     struct explanation explanation;
-    struct complaint complaint;
     char *lock_path;
     char *path;
     int error = node_files_are_shared(directory->descriptor)
-                    ? node_files_check(directory->descriptor, directory->path, &complaint)
+                    ? node_files_check(directory->descriptor, directory->path, &explanation)
                     : GOSSIP_OK;
 
     if (error < 0)
-        return exit_for(complain_of(error, &complaint));
+        return exit_for(complain_of(error, &explanation));
     lock_path = directory_file(directory, DIRECTORY_STORE ".lock");
     path = directory_file(directory, DIRECTORY_STORE);
     error = lock_acquire(lock_path, path, directory->owner, ret_lock, &explanation);
@@ -105,7 +106,7 @@ static ssize_t pass_over(int in, char *block)
 
 /* Copies a file. A missing file is not an error. */
 static enum exit_code copy(const struct directory *directory, const char *from, const char *to,
-                           bool past_unreadable)
+                           bool past_unreadable, struct explanation *explanation)
 {
     int in = openat(directory->descriptor, from, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     char *block = malloc(COPY_BLOCK);
@@ -136,20 +137,23 @@ static enum exit_code copy(const struct directory *directory, const char *from, 
         return EXIT_OK;
     if (in >= 0 && out >= 0 && written && count == 0)
         return EXIT_OK;
-    return complain_of_system("cannot copy", from,
-                              count < 0 && !past_unreadable
-                                  ? "nothing was changed; try again; if the disk still refuses a "
-                                    "part of it, `gossip recover --force` leaves that part out"
-                                  : "make room, or look at the disk, and try again");
+    return complain_of_system_to(
+        explanation, "cannot copy", from,
+        count < 0 && !past_unreadable
+            ? "nothing was changed; try again; if the disk still refuses a "
+              "part of it, `gossip recover --force` leaves that part out"
+            : "make room, or look at the disk, and try again");
 }
 
-enum exit_code aside_copy(const struct directory *directory, bool past_unreadable)
+enum exit_code aside_copy(const struct directory *directory, bool past_unreadable,
+                          struct explanation *explanation)
 {
-    enum exit_code code = copy(directory, DIRECTORY_STORE, ASIDE_SALVAGE, past_unreadable);
+    enum exit_code code =
+        copy(directory, DIRECTORY_STORE, ASIDE_SALVAGE, past_unreadable, explanation);
 
-    return code == EXIT_OK
-               ? copy(directory, DIRECTORY_STORE "-wal", ASIDE_SALVAGE "-wal", past_unreadable)
-               : code;
+    return code == EXIT_OK ? copy(directory, DIRECTORY_STORE "-wal", ASIDE_SALVAGE "-wal",
+                                  past_unreadable, explanation)
+                           : code;
 }
 
 enum exit_code aside_finish_building(const struct directory *directory)

@@ -7,6 +7,7 @@
 #define CMD_RECOVER_FILES_H
 
 #include "cmd/base/directory.h"
+#include "cmd/base/exit.h"
 
 /* File names during a recovery. */
 #define ASIDE_SALVAGE   DIRECTORY_STORE ".salvage"    /* A copy of the old store, to read. */
@@ -31,7 +32,8 @@ enum exit_code aside_clean(const struct directory *directory);
 
 /* Copies the old database and its log to ASIDE_SALVAGE. With past_unreadable, replaces parts that
  * the disk cannot read with zeros; without, fails, because another try may succeed. */
-enum exit_code aside_copy(const struct directory *directory, bool past_unreadable);
+enum exit_code aside_copy(const struct directory *directory, bool past_unreadable,
+                          struct explanation *explanation);
 
 /* Call this when the new store is complete and closed, after sqlite_store_empty_log(): only its
  * database is moved. */

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cmd/base/console/complain.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/lab/base/allocate.h"
 #include "gossip/base/utf8.h"

@@ -8,8 +8,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/signals.h"
 #include "cmd/base/now.h"
-#include "cmd/base/signals.h"
 #include "gossip/base/crypto.h"
 #include "gossip/base/least.h"
 

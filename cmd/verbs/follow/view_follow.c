@@ -3,6 +3,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "cmd/base/console/complain.h"
 #include "cmd/verbs/client/remote.h"
 
 char *view_line_cursor(char *line)

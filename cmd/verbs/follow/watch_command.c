@@ -5,6 +5,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "cmd/base/console/complain.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/server/answers/json.h"
 #include "cmd/verbs/client/cursor_file.h"

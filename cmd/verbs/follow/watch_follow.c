@@ -14,10 +14,11 @@
 
 #include "cmd/base/args/service.h"
 #include "cmd/base/colour.h"
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/output.h"
+#include "cmd/base/console/signals.h"
 #include "cmd/base/directory.h"
 #include "cmd/base/now.h"
-#include "cmd/base/output.h"
-#include "cmd/base/signals.h"
 #include "cmd/base/text.h"
 #include "cmd/server/answers/json.h"
 #include "cmd/server/api/api.h"
@@ -576,7 +577,7 @@ static enum exit_code follow(struct watch *watch)
             code = EXIT_NO_NODE;
         } else if (count == 0 && watch->reconnects &&
                    reconnect_outlasts(&watch->reconnect, &watch->client, watch->directory.path,
-                                      head.status)) {
+                                      head.status, nullptr)) {
             code = EXIT_TIMED_OUT;
         } else if (count == 0 && head.status != 200) {
             refuse(watch, &head);
@@ -593,7 +594,7 @@ static enum exit_code follow(struct watch *watch)
         }
         if (!watch->ended && (count == HTTP_ERR_MALFORMED || count == HTTP_ERR_FOREIGN)) {
             client_complain_of_stranger(&watch->client, watch->directory.path, count,
-                                        "check what serves it");
+                                        "check what serves it", nullptr);
             end(watch, EXIT_INPUT_OUTPUT);
         }
     }
@@ -712,7 +713,7 @@ static enum exit_code run_watch(struct watch *watch)
             met = true;
             watch->has_shown = false;
         } else if (!met && !watch->reconnects && remote_is_url(path)) {
-            remote_complain_of_absence(path);
+            remote_complain_of_absence(path, nullptr);
         } else if (!met && !watch->reconnects &&
                    node_files_are_shared(watch->directory.descriptor)) {
             complain("no node is running on %s; wait for it with --reconnect", path);
@@ -783,7 +784,7 @@ static void close_watch(struct watch *watch)
 
 enum exit_code watch_follow(struct watch *watch, const char *path)
 {
-    enum exit_code code = client_locate(path, EXIT_NO_NODE, &watch->directory);
+    enum exit_code code = client_locate(path, EXIT_NO_NODE, &watch->directory, nullptr);
 
     if (code != EXIT_OK)
         return code;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/base/console/complain.h"
 #include "cmd/base/exit.h"
 #include "cmd/lab/base/allocate.h"
 #include "cmd/server/node/health/advice.h"

@@ -2,8 +2,9 @@
 
 #include <string.h>
 
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/output.h"
 #include "cmd/base/json_writer.h"
-#include "cmd/base/output.h"
 #include "cmd/verbs/common/batcher.h"
 #include "cmd/verbs/common/keyed.h"
 #include "cmd/verbs/common/preview.h"

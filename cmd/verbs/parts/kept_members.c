@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/base/console/complain.h"
 #include "cmd/verbs/client/files.h"
 #include "cmd/verbs/common/recover_files.h"
 #include "gossip/format/frame.h"
@@ -82,16 +83,14 @@ void kept_members_read(const struct directory *directory, struct kept_members *r
     enum exit_code code;
     int error = GOSSIP_OK;
 
-    complain_into(ret_kept->fault, sizeof(ret_kept->fault));
-    code = aside_copy(directory, true);
-    complain_into(nullptr, 0);
+    code = aside_copy(directory, true, &ret_kept->fault);
     if (code == EXIT_OK)
         error = gossip_sqlite_salvage(directory_path(directory, ASIDE_SALVAGE).text, note_record,
                                       ret_kept, &(struct gossip_salvaged){});
     if (ret_kept->records.failed || ret_kept->peers.failed || ret_kept->authors.failed)
         error = GOSSIP_ERR_NOMEM;
     if (code == EXIT_OK && error < 0)
-        snprintf(ret_kept->fault, sizeof(ret_kept->fault), "%s", gossip_strerror(error));
+        explanation_set(&ret_kept->fault, "%s", gossip_strerror(error));
 }
 
 static bool next_record(const struct text *records, size_t *at, struct gossip_signed *ret_record)
@@ -179,10 +178,10 @@ enum exit_code kept_members_give(const struct directory *directory, const struct
     enum exit_code code = kept->records.size > 0 ? files_open(directory, nullptr, &files) : EXIT_OK;
     int error = GOSSIP_OK;
 
-    if (*kept->fault)
+    if (*kept->fault.text)
         complain("restore: the node may know only the members of the backup, because the old store "
                  "cannot be read: %s",
-                 kept->fault);
+                 kept->fault.text);
     if (code == EXIT_OK && files.gossip && lacks_member(&files, kept)) {
         /* Else the next start would take it for a node that has met these members. */
         if (host_lacks_stage(files.gossip) || host_has_never_had_values(files.gossip))

@@ -3,13 +3,14 @@
 #define GOSSIP_CMD_KEPT_MEMBERS_H
 
 #include "cmd/base/directory.h"
+#include "cmd/base/exit.h"
 #include "cmd/base/text.h"
 
 struct kept_members {
     struct text records; /* Certificates, evictions and renewals, each after its size_t size. */
     struct text peers;   /* Of struct gossip_peer_record. */
     struct text authors; /* Whose they are, and whether they have left, by their numbers. */
-    char fault[512];     /* Why the store could not be read; or empty. */
+    struct explanation fault; /* Why the store could not be read; or empty. */
 };
 
 /* Reads what can be read of the directory's store, which the caller has locked. */

@@ -8,10 +8,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cmd/base/child.h"
-#include "cmd/base/input.h"
-#include "cmd/base/output.h"
-#include "cmd/base/signals.h"
+#include "cmd/base/console/child.h"
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/input.h"
+#include "cmd/base/console/output.h"
+#include "cmd/base/console/signals.h"
 
 constexpr int FIRST_FILE = 4; /* Among the arguments: sh -c SCRIPT sh FILE... */
 /* The first file gets this time, in the year 2000. Another time shows that it was saved. */

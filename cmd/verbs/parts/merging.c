@@ -4,8 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/output.h"
 #include "cmd/base/json_writer.h"
-#include "cmd/base/output.h"
 #include "gossip/base/least.h"
 
 const char *merging_editor(void)

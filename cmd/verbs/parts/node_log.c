@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/base/console/complain.h"
 #include "cmd/lab/base/allocate.h"
 #include "cmd/lab/picture/export/csv.h"
 #include "cmd/lab/picture/export/writer.h"

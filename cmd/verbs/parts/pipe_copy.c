@@ -10,6 +10,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "cmd/base/console/complain.h"
 #include "gossip/gossip.h"
 
 /* Nodes of all releases leave printing-*.db* out of their limit. */

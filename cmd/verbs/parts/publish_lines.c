@@ -8,7 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cmd/base/output.h"
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/output.h"
 #include "cmd/server/answers/json.h"
 #include "cmd/server/api/api.h"
 #include "gossip/base/typed.h"

@@ -5,9 +5,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/output.h"
+#include "cmd/base/console/ticker.h"
 #include "cmd/base/json_writer.h"
-#include "cmd/base/output.h"
-#include "cmd/base/ticker.h"
 #include "cmd/lab/base/allocate.h"
 #include "cmd/verbs/common/preview.h"
 #include "cmd/verbs/common/undo_hint.h"

@@ -74,7 +74,7 @@ static bool has_twins(const struct causes *causes)
 }
 
 /* Draws the meaning of the symbol at x. Returns where the next symbol goes. */
-static double explain(struct text *text, double x, double y, const char *meaning)
+static double add_legend(struct text *text, double x, double y, const char *meaning)
 {
     struct svg_font font = {11, SVG_SOFT};
 
@@ -88,7 +88,7 @@ static double explain_dot(struct text *text, double x, double y, const char *col
     svg_line(text, x, y, x + SYMBOL_WIDTH, y, SVG_RULE, 1.4);
     text_print(text, "<circle cx=\"%.1f\" cy=\"%.1f\" r=\"4\" fill=\"%s\"/>\n",
                x + SYMBOL_WIDTH / 2.0, y, colour);
-    return explain(text, x, y, meaning);
+    return add_legend(text, x, y, meaning);
 }
 
 static void draw_legend(const struct diagram *diagram, double y, bool has_arrows)
@@ -101,25 +101,26 @@ static void draw_legend(const struct diagram *diagram, double y, bool has_arrows
     if (has_arrows) {
         svg_line(text, x, y, x + SYMBOL_WIDTH - 2, y, DIAGRAM_ARROW, 1);
         diagram_draw_arrowhead(text, x + SYMBOL_WIDTH, y, 0);
-        x = explain(text, x, y, diagram->writer->is_log ? "was seen by the author of" : "delivery");
+        x = add_legend(text, x, y,
+                       diagram->writer->is_log ? "was seen by the author of" : "delivery");
     }
     if (diagram->curve_top > 0) {
         svg_box(text, x, y - 4, SYMBOL_WIDTH, 8, DIAGRAM_BAND);
         svg_line(text, x, y, x + SYMBOL_WIDTH, y, SVG_RULE, 1.4);
-        x = explain(text, x, y, "lacks events");
+        x = add_legend(text, x, y, "lacks events");
     }
     if (has_span(diagram->picture, PICTURE_DOWN) || has_span(diagram->picture, PICTURE_PAUSED)) {
         diagram_draw_hatching(text, x, y - 6, SYMBOL_WIDTH, 12);
-        x = explain(text, x, y, "not running");
+        x = add_legend(text, x, y, "not running");
     }
     if (has_span(diagram->picture, PICTURE_SIDE)) {
         svg_line(text, x, y, x + SYMBOL_WIDTH, y, DIAGRAM_WALL, 1.5);
-        x = explain(text, x, y, "partition");
+        x = add_legend(text, x, y, "partition");
     }
     if (has_span(diagram->picture, PICTURE_CUT)) {
         for (int dash = 0; dash < SYMBOL_WIDTH; dash += 9)
             svg_line(text, x + dash, y, x + dash + 5, y, DIAGRAM_WALL, 1);
-        explain(text, x, y, "cut link");
+        add_legend(text, x, y, "cut link");
     }
 }
 
@@ -133,7 +134,7 @@ static double draw_more_legend(const struct diagram *diagram, double y, size_t e
 
     if (has_silences) {
         diagram_draw_triangle(diagram->text, x + SYMBOL_WIDTH / 2.0, y - 3, 4);
-        x = explain(diagram->text, x, y, "calls a peer silent");
+        x = add_legend(diagram->text, x, y, "calls a peer silent");
     }
     if (!diagram->writer->extras.has_exchanges || picture->exchange_count == 0)
         return has_silences ? 20 : 0;
@@ -144,7 +145,7 @@ static double draw_more_legend(const struct diagram *diagram, double y, size_t e
         snprintf(meaning, sizeof(meaning), "exchange of nodes that are not in step: %zu of %zu",
                  exchanges_drawn, picture->exchange_count);
     svg_line(diagram->text, x, y, x + SYMBOL_WIDTH, y, DIAGRAM_EXCHANGE, 1);
-    explain(diagram->text, x, y, meaning);
+    add_legend(diagram->text, x, y, meaning);
     return 20;
 }
 

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "cmd/base/console/complain.h"
 #include "cmd/lab/picture/export/writer.h"
 
 static const struct {

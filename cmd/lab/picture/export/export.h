@@ -6,7 +6,7 @@
 #define CMD_PICTURE_EXPORT_EXPORT_H
 
 #include "cmd/base/args/command.h"
-#include "cmd/base/output.h"
+#include "cmd/base/console/output.h"
 #include "cmd/lab/picture/picture.h"
 
 enum export_format {

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/base/console/complain.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/lab/base/allocate.h"
 #include "cmd/lab/picture/export/writer.h"

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/base/console/complain.h"
 #include "cmd/lab/base/allocate.h"
 
 constexpr int BLOCK_SIZE = 65536;

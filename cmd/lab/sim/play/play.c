@@ -233,11 +233,11 @@ static void tell_left_out(struct play *play, struct repeated *repeated)
     const struct statement *statement = &play->script->statements[repeated->index];
     char words[512];
 
-    if (!play->script->by_hand || repeated->is_told || (!play->is_refused && !play->has_left_out))
+    if (!play->stage->warn || repeated->is_told || (!play->is_refused && !play->has_left_out))
         return;
     script_words(play->script, statement, words, sizeof(words));
-    complain("lab: `%s` is left out for now: %s", words,
-             play->is_refused ? play->stage->explanation : "a node runs");
+    play->stage->warn("lab: `%s` is left out for now: %s", words,
+                      play->is_refused ? play->stage->explanation : "a node runs");
     repeated->is_told = true;
 }
 

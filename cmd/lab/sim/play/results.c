@@ -8,10 +8,22 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cmd/base/output.h"
+#include "cmd/base/warning.h"
 #include "cmd/lab/base/allocate.h"
+#include "store/base/node_files.h"
 
 constexpr int NUMBERS_MAX = 1000000;
+
+/* Adds the error in errno to the explanation. */
+static enum exit_code fail(struct results *results, const char *what, const char *path,
+                           const char *next)
+{
+    struct explanation failure;
+    int error = explain_given(&failure, what, path, next);
+
+    explanation_add(&results->explanation, failure.text);
+    return exit_for(error);
+}
 
 enum exit_code results_make(const char *base, const char *name, struct results *ret_results)
 {
@@ -19,8 +31,8 @@ enum exit_code results_make(const char *base, const char *name, struct results *
 
     *ret_results = (struct results){.base = base};
     if (mkdir(base, 0777) < 0 && errno != EEXIST)
-        return complain_of_system("cannot make the directory", base,
-                                  "name another place with --out");
+        return fail(ret_results, "cannot make the directory", base,
+                    "name another place with --out");
     for (unsigned i = 1; i <= NUMBERS_MAX; i++) {
         char *directory = room_print("%s%s%s-%u", base, slash, name, i);
 
@@ -29,42 +41,49 @@ enum exit_code results_make(const char *base, const char *name, struct results *
             return EXIT_OK;
         }
         if (errno != EEXIST) {
-            enum exit_code code = complain_of_system("cannot make the directory", directory,
-                                                     "name another place with --out");
+            enum exit_code code = fail(ret_results, "cannot make the directory", directory,
+                                       "name another place with --out");
 
             free(directory);
             return code;
         }
         free(directory);
     }
-    complain("lab: %s holds the results of %d runs of %s; remove some, or name another place with "
-             "--out",
-             base, NUMBERS_MAX, name);
+    explanation_set(
+        &ret_results->explanation,
+        "lab: %s holds the results of %d runs of %s; remove some, or name another place with "
+        "--out",
+        base, NUMBERS_MAX, name);
     return EXIT_NO;
 }
 
-enum exit_code results_write(const struct results *results, const char *name,
-                             const struct text *text)
+enum exit_code results_write(struct results *results, const char *name, const struct text *text)
 {
-    struct output output;
-    enum exit_code code;
+    enum exit_code code = EXIT_OK;
     char *path;
+    FILE *file;
 
     if (text->failed) {
-        complain("lab: no memory for %s; free some and try again", name);
+        warning_give(nullptr, &results->explanation,
+                     "lab: no memory for %s; free some and try again", name);
         return EXIT_MEMORY;
     }
     path = room_print("%s/%s", results->directory, name);
-    code = output_create_shared(path, &output);
-    if (code == EXIT_OK) {
-        code = output_write(&output, text->data ? text->data : "", text->size);
-        code = output_finish(&output, code);
-    }
+    file = fopen(path, "wxe");
+    if (!file)
+        code = fail(results, "cannot create", path, "check who may write there");
+    else if ((text->size > 0 && fwrite(text->data, text->size, 1, file) != 1) ||
+             fflush(file) != 0 || (fsync(fileno(file)) < 0 && errno != EINVAL))
+        code = fail(results, "cannot write to", path, "check the disk and try again");
+    if (file && fclose(file) != 0 && code == EXIT_OK)
+        code = fail(results, "cannot write to", path, "check the disk and try again");
+    if (file && code != EXIT_OK && unlink(path) < 0)
+        fail(results, "cannot remove the unfinished", path, "remove it");
     free(path);
     return code;
 }
 
-enum exit_code results_save(const struct results *results, enum exit_code code, const char *name,
+enum exit_code results_save(struct results *results, enum exit_code code, const char *name,
                             struct text *text)
 {
     code = first_error(code, results_write(results, name, text));
@@ -83,11 +102,11 @@ void results_remove(struct results *results)
     if (open)
         closedir(open);
     if (rmdir(results->directory) < 0 && errno != ENOENT)
-        complain_of_system("cannot remove the unfinished", results->directory, "remove it");
+        fail(results, "cannot remove the unfinished", results->directory, "remove it");
 }
 
 /* rename() replaces the link in one step, so that it always points to something. */
-static enum exit_code point(const struct results *results)
+static enum exit_code point(struct results *results)
 {
     const char *target = strrchr(results->directory, '/') + 1;
     enum exit_code code = EXIT_OK;
@@ -99,11 +118,12 @@ static enum exit_code point(const struct results *results)
 
         /* Some disks have no links. But an old `latest` would pass for this run. */
         if (lstat(latest, &(struct stat){}) < 0 && errno == ENOENT) {
-            remark("lab: there is no link %s (%s), so name %s to `gossip lab report`", latest,
-                   strerror(error), results->directory);
+            warning_give(nullptr, &results->explanation,
+                         "lab: there is no link %s (%s), so name %s to `gossip lab report`", latest,
+                         strerror(error), results->directory);
         } else {
             errno = error;
-            code = complain_of_system("cannot make", latest, "remove what is in its place");
+            code = fail(results, "cannot make", latest, "remove what is in its place");
         }
         unlink(made);
     }
@@ -115,7 +135,8 @@ static enum exit_code point(const struct results *results)
 enum exit_code results_finish(struct results *results, enum exit_code code)
 {
     if (code != EXIT_OK && rmdir(results->directory) == 0) {
-        results_clear(results);
+        free(results->directory);
+        results->directory = nullptr;
         return code;
     }
     return first_error(code, point(results));

@@ -34,7 +34,7 @@ void run_clear(struct run *run)
 }
 
 /* The files of one run. The shortest come first, so that they are there if the disk gets full. */
-static enum exit_code write_report(const struct results *results, enum exit_code code,
+static enum exit_code write_report(struct results *results, enum exit_code code,
                                    const struct report *report)
 {
     struct text text = {};
@@ -52,7 +52,7 @@ static enum exit_code write_report(const struct results *results, enum exit_code
                                           : results_save(results, code, "exchanges.jsonl", &text);
 }
 
-static enum exit_code write_logs(const struct results *results, enum exit_code code,
+static enum exit_code write_logs(struct results *results, enum exit_code code,
                                  const struct script *script, struct run *run)
 {
     char name[SCRIPT_NAME_MAX + 8];
@@ -66,7 +66,7 @@ static enum exit_code write_logs(const struct results *results, enum exit_code c
     return code;
 }
 
-enum exit_code run_write_files(const struct results *results, const char *place, uint64_t seed,
+enum exit_code run_write_files(struct results *results, const char *place, uint64_t seed,
                                struct run *run)
 {
     struct text text = {};

@@ -24,7 +24,7 @@ void run_clear(struct run *run);
 
 /* Writes the files that are made at the end of a run, to a directory that exists. place and seed
  * are for versions.json, the only file if run is NULL. On an error goes on with the other files. */
-enum exit_code run_write_files(const struct results *results, const char *place, uint64_t seed,
+enum exit_code run_write_files(struct results *results, const char *place, uint64_t seed,
                                struct run *run);
 
 #endif

@@ -9,6 +9,7 @@
 #define GOSSIP_LAB_STAGE_H
 
 #include "cmd/base/text.h"
+#include "cmd/base/warning.h"
 #include "cmd/lab/sim/judge/journal.h"
 #include "cmd/lab/sim/script/script.h"
 #include "cmd/lab/sim/script/script_check.h"
@@ -25,6 +26,7 @@ struct stage {
     const struct stage_ops *ops;
     struct journal *journal; /* Lent. */
     char explanation[STAGE_EXPLANATION_MAX];
+    warner *warn;      /* Reaches the user at the keyboard; or NULL. */
     bool is_unchanged; /* The call that set explanation has changed nothing: the run can go on. */
     int signal;        /* The signal that ended the run; 0: none. */
     size_t configured; /* Nodes start with the config statements before this index. */

@@ -88,12 +88,13 @@ static void try_at(struct script_reader *reader, struct statement *statement, un
 {
     struct node_options options;
     struct text lines = {};
-    char error[SCRIPT_ERROR_MAX];
+    struct explanation explanation;
+    const char *error = explanation.text;
 
     script_config(reader->script, node, SIZE_MAX, add_any_address, nullptr, &lines);
     if (statement)
         add_line(statement, add_any_address, nullptr, &lines);
-    if (node_options_read_text(room_text(&lines), &options, error, sizeof(error)) < 0)
+    if (node_options_read_text(room_text(&lines), &options, &explanation) < 0)
         reader_fail(
             reader, "found a setting that %s refuses, expected what a configuration file takes: %s",
             reader->script->nodes[node].name, error + (strncmp(error, "node: ", 6) == 0 ? 6 : 0));

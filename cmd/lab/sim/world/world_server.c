@@ -211,8 +211,8 @@ void world_open_server(struct world_node *node, struct gossip_options *options,
                        unsigned *ret_without)
 {
     struct world_server *server = room_new(sizeof(*server));
-    char error[NARRATION_MAX];
-    int result = node_options_read_text(node->config, &server->options, error, sizeof(error));
+    struct explanation explanation;
+    int result = node_options_read_text(node->config, &server->options, &explanation);
 
     assert(result == GOSSIP_OK);
     for (size_t i = 0; i < server->options.settings.count; i++)
@@ -225,8 +225,8 @@ void world_open_server(struct world_node *node, struct gossip_options *options,
     choose_joins(server, options);
     if (log_open(-1, LOG_LOGFMT, &node->time, &server->log) < 0 ||
         joins_open(server->options.joins, server->options.join_count, &server->around,
-                   &server->joins) < 0 ||
-        joins_add_ways(server->joins, &server->inviter_file) < 0)
+                   &server->joins, &explanation) < 0 ||
+        joins_add_ways(server->joins, &server->inviter_file, &explanation) < 0)
         abort(); /* No memory, or a join that can never be an address. */
     if (node->has_cluster_key)
         joins_note_founder(server->joins);

@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "gossip/base/explanation.h"
 #include "gossip/library/host.h"
-#include "store/base/explanation.h"
 #include "transport/address.h"
 
 constexpr int KEY_BYTES = 8;

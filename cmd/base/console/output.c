@@ -1,4 +1,4 @@
-#include "cmd/base/output.h"
+#include "cmd/base/console/output.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -9,7 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cmd/base/ticker.h"
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/ticker.h"
 
 static enum exit_code create(const char *path, mode_t mode, struct output *ret_output)
 {

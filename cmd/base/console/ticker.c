@@ -1,4 +1,4 @@
-#include "cmd/base/ticker.h"
+#include "cmd/base/console/ticker.h"
 
 #include <inttypes.h>
 #include <pthread.h>

@@ -1,4 +1,4 @@
-#include "cmd/base/screen.h"
+#include "cmd/base/console/screen.h"
 
 #include <locale.h>
 #include <stdlib.h>
@@ -7,7 +7,8 @@
 #include <unistd.h>
 #include <wchar.h>
 
-#include "cmd/base/output.h"
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/output.h"
 #include "gossip/base/utf8.h"
 
 /* The alternate screen, no cursor, and no wrapping: a terminal may think a character wider than we

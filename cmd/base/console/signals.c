@@ -1,4 +1,4 @@
-#include "cmd/base/signals.h"
+#include "cmd/base/console/signals.h"
 
 #include <assert.h>
 #include <stddef.h>

@@ -1,24 +1,14 @@
 /*
- * Reads the files that a user names. The path "-" is standard input. Functions that return an enum
- * exit_code or an enum gossip_error complain of each error.
+ * Reads the files that a user names. The path "-" is standard input. Its functions complain of
+ * each error.
  */
 #ifndef CMD_INPUT_H
 #define CMD_INPUT_H
 
+#include "cmd/base/console/output.h"
 #include "cmd/base/exit.h"
-#include "cmd/base/output.h"
 #include "cmd/base/text.h"
-
-/* What messages call the file. */
-const char *input_name(const char *path);
-
-/* Returns what open() returns. */
-int input_open(const char *path);
-
-/* Adds the file to ret_data. Stops a few thousand bytes after maximum, so that the caller can see
- * that it is too large. next says what the user can do if it cannot be read. Returns an enum
- * gossip_error. */
-int input_read_up_to(const char *path, size_t maximum, const char *next, struct text *ret_data);
+#include "cmd/base/text_file.h"
 
 /* Writes the whole file to output. */
 enum exit_code input_copy(const char *path, struct output *output);
@@ -38,7 +28,7 @@ enum exit_code input_read_data(const char *verb, const char *path, struct text *
  * value is NULL. */
 enum exit_code input_read_token(const char *value, struct text *ret_token);
 
-/* Asks on a terminal, and says so if the answer is no. Without a terminal the answer is yes. */
+/* Asks on a terminal, and says so if the answer is no. Without a terminal it is no. */
 bool input_confirm(const char *verb, const char *question);
 
 #endif

@@ -1,4 +1,4 @@
-#include "cmd/base/child.h"
+#include "cmd/base/console/child.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,7 +11,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cmd/base/signals.h"
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/signals.h"
 #include "cmd/base/text.h"
 
 void child_signals(sigset_t *ret_signals)

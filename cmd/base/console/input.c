@@ -1,66 +1,22 @@
-#include "cmd/base/input.h"
+#include "cmd/base/console/input.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cmd/base/console/complain.h"
+#include "cmd/base/console/ticker.h"
 #include "cmd/base/text_file.h"
-#include "cmd/base/ticker.h"
 #include "gossip/limits.h"
-
-const char *input_name(const char *path)
-{
-    return strcmp(path, "-") == 0 ? "standard input" : path;
-}
-
-int input_open(const char *path)
-{
-    return strcmp(path, "-") == 0 ? fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)
-                                  : open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY);
-}
-
-static ssize_t read_some(int file, void *block, size_t size)
-{
-    for (;;) {
-        ssize_t count = read(file, block, size);
-
-        if (count >= 0 || (errno != EAGAIN && errno != EINTR))
-            return count;
-        poll(&(struct pollfd){.fd = file, .events = POLLIN}, 1, -1);
-    }
-}
-
-int input_read_up_to(const char *path, size_t maximum, const char *next, struct text *ret_data)
-{
-    char block[4096];
-    int file = input_open(path);
-    int error = GOSSIP_OK;
-    ssize_t count = 0;
-
-    if (file < 0)
-        return complain_of_errno("cannot open", input_name(path), next);
-    while (ret_data->size <= maximum && !ret_data->failed &&
-           (count = read_some(file, block, sizeof(block))) > 0)
-        text_add_bytes(ret_data, block, (size_t)count);
-    if (count < 0) {
-        error = complain_of_errno("cannot read", input_name(path), next);
-    } else if (ret_data->failed) {
-        complain("no memory for %s; free some and try again", input_name(path));
-        error = GOSSIP_ERR_NOMEM;
-    }
-    close(file);
-    return error;
-}
 
 enum exit_code input_read(const char *verb, const char *path, struct text *ret_data)
 {
-    enum exit_code code =
-        exit_for(input_read_up_to(path, GOSSIP_PAYLOAD_MAX, "nothing was published", ret_data));
+    struct explanation explanation;
+    enum exit_code code = exit_explained(
+        input_read_up_to(path, GOSSIP_PAYLOAD_MAX, "nothing was published", ret_data, &explanation),
+        &explanation);
 
     if (code != EXIT_OK || ret_data->size <= GOSSIP_PAYLOAD_MAX)
         return code;
@@ -96,7 +52,7 @@ enum exit_code input_copy_if(const char *path, const char *start, struct output 
     ssize_t count = -1;
 
     while (file >= 0 && code == EXIT_OK && !output->closed &&
-           (count = read_some(file, block, sizeof(block))) > 0) {
+           (count = input_read_some(file, block, sizeof(block))) > 0) {
         size_t compared = strnlen(start, (size_t)count);
 
         code = output_write(output, block, (size_t)count);
@@ -114,13 +70,15 @@ enum exit_code input_copy_if(const char *path, const char *start, struct output 
 
 enum exit_code input_read_token(const char *value, struct text *ret_token)
 {
+    struct explanation explanation;
     enum exit_code code = EXIT_OK;
 
     if (!value)
         return EXIT_OK;
     if (*value == '@')
-        code = exit_for(
-            text_file_read(value + 1, GOSSIP_PAYLOAD_MAX, "nothing was published", ret_token));
+        code = exit_explained(text_file_read(value + 1, GOSSIP_PAYLOAD_MAX, "nothing was published",
+                                             ret_token, &explanation),
+                              &explanation);
     /* An empty file is a wrong token, not a missing one. */
     text_add(ret_token, *value == '@' ? "" : value);
     if (code != EXIT_OK || !ret_token->failed)

@@ -1,0 +1,87 @@
+#include "gossip/base/explanation.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* The end begins with a word: the rest of a secret would not be recognized as one. */
+static void keep_end(struct explanation *explanation, const char *whole)
+{
+    size_t half = sizeof(explanation->text) / 2;
+    const char *end = strchr(whole + strlen(whole) - (half - sizeof(" ...")), ' ');
+
+    snprintf(explanation->text + half, half, " ...%s", end == nullptr ? "" : end);
+}
+
+void explanation_vset(struct explanation *explanation, const char *format, va_list arguments)
+{
+    va_list again;
+    char *whole;
+    int length;
+
+    va_copy(again, arguments);
+    length = vsnprintf(explanation->text, sizeof(explanation->text), format, arguments);
+    if (length < 0) {
+        explanation->text[0] = '\0';
+    } else if ((size_t)length >= sizeof(explanation->text) &&
+               vasprintf(&whole, format, again) > 0) {
+        keep_end(explanation, whole);
+        free(whole);
+    }
+    va_end(again);
+    for (char *byte = explanation->text; *byte != '\0'; byte++)
+        if ((unsigned char)*byte < 0x20 || *byte == 0x7f)
+            *byte = '?';
+}
+
+void explanation_set(struct explanation *explanation, const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    explanation_vset(explanation, format, arguments);
+    va_end(arguments);
+}
+
+int explain(struct explanation *explanation, int error, const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    explanation_vset(explanation, format, arguments);
+    va_end(arguments);
+    return error;
+}
+
+void explanation_add(struct explanation *explanation, const char *text)
+{
+    size_t length = strlen(explanation->text);
+
+    snprintf(explanation->text + length, sizeof(explanation->text) - length, "%s%s",
+             length > 0 ? "; " : "", text);
+}
+
+void explanation_copy(const struct explanation *explanation, char *ret_text, size_t size)
+{
+    if (ret_text != nullptr && size > 0)
+        snprintf(ret_text, size, "%s", explanation->text);
+}
+
+struct shell_word shell_word(const char *path)
+{
+    static const char plain[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./:-+,@";
+    bool is_plain = *path != '\0' && path[strspn(path, plain)] == '\0';
+    struct shell_word word = {"'"};
+    size_t size = !is_plain;
+
+    /* One byte becomes at most four, and the last quote and a zero follow. */
+    for (; *path != '\0' && size + 6 <= sizeof(word.text); path++) {
+        if (*path == '\'' || *path == '\\') /* fish obeys a backslash even in quotes. */
+            size += (size_t)sprintf(word.text + size, "'\\%c'", *path);
+        else
+            word.text[size++] = *path;
+    }
+    word.text[size] = is_plain ? '\0' : '\'';
+    return word;
+}
