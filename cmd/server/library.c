@@ -13,7 +13,7 @@
 #include "gossip/base/options.h"
 #include "gossip/format/certificate.h"
 #include "gossip/format/identity.h"
-#include "gossip/library/host.h"
+#include "gossip/library/lifecycle.h"
 #include "store/new_directory.h"
 #include "transport/address.h"
 

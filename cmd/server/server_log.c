@@ -6,7 +6,9 @@
 #include "cmd/server/answers/plain.h"
 #include "cmd/server/http/listener.h"
 #include "cmd/server/node/health/names.h"
-#include "gossip/library/host.h"
+#include "gossip/library/admin/member_status.h"
+#include "gossip/library/lifecycle.h"
+#include "gossip/library/notices.h"
 
 /* As a URL, which terminals let people click. */
 static void log_page(struct gossip_server *server)
@@ -113,7 +115,7 @@ void server_log_notices(struct gossip_server *server)
             name = names_get(names, notice.dot.author);
         else if (notice.dot.author == gossip_self(server->gossip))
             name = gossip_identity_name(server->identity);
-        if (host_tells_of_stop(server->gossip, &notice))
+        if (member_tells_of_stop(server->gossip, &notice))
             log_stop_of_peer(server->log, &notice);
         else
             log_notice(server->log, &notice, name,

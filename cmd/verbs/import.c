@@ -23,7 +23,9 @@
 #include "cmd/verbs/client/files.h"
 #include "cmd/verbs/client/node_directory.h"
 #include "gossip/format/archive.h"
-#include "gossip/library/host.h"
+#include "gossip/library/admin/membership.h"
+#include "gossip/library/admin/own_records.h"
+#include "gossip/library/readable.h"
 
 /* The archive's file. It is read several times. */
 struct source {

@@ -23,7 +23,7 @@
 #include "cmd/verbs/client/node_directory.h"
 #include "cmd/verbs/common/invitation.h"
 #include "gossip/format/certificate.h"
-#include "gossip/library/host.h"
+#include "gossip/library/node_status.h"
 #include "store/base/files.h"
 
 /* Reads the cluster's key from cluster_path, or makes one if that is NULL. */
@@ -259,7 +259,7 @@ static enum exit_code join_again(struct new_node *node, const char *path)
     if (code != EXIT_OK)
         return code;
     code = files_open(&node->directory, &locked, &files);
-    if (code == EXIT_OK && host_is_removed(files.gossip))
+    if (code == EXIT_OK && node_status(files.gossip).is_removed)
         code = replace_removed(node, files.identity);
     else if (code == EXIT_LOCKED)
         code = EXIT_OK;

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "gossip/library/indexing.h"
+#include "gossip/library/readable.h"
 
 int import_commit(struct gossip *gossip)
 {

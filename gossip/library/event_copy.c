@@ -5,6 +5,7 @@
 
 #include "gossip/floors/floor_store.h"
 #include "gossip/library/handle.h"
+#include "gossip/library/readable.h"
 #include "gossip/state/museum.h"
 
 int event_copy_take(struct event_copy *copy, const struct gossip_event_record *record)

@@ -1,6 +1,7 @@
 #include "gossip/library/handle.h"
 
 #include "gossip/base/builtin_store.h"
+#include "gossip/library/readable.h"
 
 uint64_t handle_now_ms(const struct gossip *gossip)
 {

@@ -6,13 +6,13 @@
 #define GOSSIP_HANDLE_H
 
 #include "gossip/floors/arrivals.h"
+#include "gossip/library/admin/member_lag.h"
 #include "gossip/library/admin/ways.h"
 #include "gossip/library/disk/floor_export.h"
 #include "gossip/library/disk/lost_files.h"
 #include "gossip/library/disk/room.h"
 #include "gossip/library/disk/side_file.h"
 #include "gossip/library/event_copy.h"
-#include "gossip/library/host.h"
 #include "gossip/library/notices.h"
 #include "gossip/library/reads/alive.h"
 #include "gossip/library/reads/cursor.h"
@@ -104,6 +104,7 @@ struct gossip {
     struct lost_files lost_files;
     struct arrivals arrivals;
     struct ttl ttl;
+    struct newest_clocks newest_clocks;
     struct alive alive;
     struct gossip_reader *readers; /* Also those of views and watches. */
     struct prefix_cache

@@ -39,3 +39,8 @@ int indexing_complete(struct gossip *gossip)
         error = indexing_work(gossip);
     return error;
 }
+
+bool host_is_indexing(const struct gossip *gossip)
+{
+    return key_index_backlog(gossip->node) > 0;
+}

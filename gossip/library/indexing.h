@@ -16,4 +16,7 @@ int indexing_work(struct gossip *gossip);
 /* Does all work on the index of keys that is due. The batch must be saved. DAMAGED, IO, NOMEM. */
 int indexing_complete(struct gossip *gossip);
 
+/* Whether the index of keys has yet to read delivered events. */
+bool host_is_indexing(const struct gossip *gossip);
+
 #endif

@@ -169,3 +169,13 @@ const char *gossip_notice_text(const struct gossip *gossip)
 {
     return notices_text(&gossip->notices);
 }
+
+int host_notice_pop(struct gossip *gossip, struct gossip_notice *ret_notice)
+{
+    return notices_pop(gossip->logged, ret_notice);
+}
+
+const char *host_notice_text(const struct gossip *gossip)
+{
+    return notices_text(gossip->logged);
+}

@@ -44,4 +44,11 @@ void notices_push_taken_back(struct gossip *gossip, const struct gossip_effects 
 int notices_pop(struct notices *notices, struct gossip_notice *ret_notice);
 const char *notices_text(const struct notices *notices);
 
+/* Gives the server its own queue of notices, which begins with those that wait. NOMEM. */
+int notices_copy_from_now(struct gossip *gossip);
+
+/* Like gossip_notice_pop() and gossip_notice_text(), for that queue. */
+int host_notice_pop(struct gossip *gossip, struct gossip_notice *ret_notice);
+const char *host_notice_text(const struct gossip *gossip);
+
 #endif

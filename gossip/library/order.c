@@ -1,9 +1,7 @@
-/*
- * The displayed order: a topological order by causality (Kahn 1962). Of all events whose context
- * has been shown, the one with the least (hlc, author id, seq) comes next. So the order depends
- * only on the set of events. Only one event of each author is in memory.
- */
+#include "gossip/library/order.h"
+
 #include "gossip/library/handle.h"
+#include "gossip/library/readable.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,16 +1,15 @@
-/*
- * What a program can read from a node: events, clocks, relations, peers, figures.
- */
+#include "gossip/library/read.h"
+
 #include "gossip/library/handle.h"
 
 #include <string.h>
 
-#include "gossip/floors/floor_store.h"
 #include "gossip/clocks/hlc.h"
-#include "gossip/members/presence.h"
+#include "gossip/floors/floor_store.h"
 #include "gossip/format/proof.h"
-#include "gossip/library/host.h"
+#include "gossip/library/readable.h"
 #include "gossip/members/members.h"
+#include "gossip/members/presence.h"
 #include "gossip/state/outbox.h"
 #include "gossip/state/pace.h"
 #include "gossip/sync/progress/receipts.h"
@@ -383,4 +382,26 @@ int gossip_budget_use(const struct gossip *gossip, enum gossip_budget budget,
                                           .above = gossip->node->lasting.above[budget],
                                           .members = budget_members_above(gossip->node, budget)};
     return GOSSIP_OK;
+}
+
+size_t host_held_memory(const struct gossip *gossip)
+{
+    return held_memory(&gossip->node->held);
+}
+
+uint64_t host_period_ms(const struct gossip *gossip)
+{
+    return gossip->node->options.period_ms;
+}
+
+uint64_t host_running_ms(const struct gossip *gossip)
+{
+    return gossip->node->now_ms - gossip->node->lasting.start.ms;
+}
+
+const struct gossip_address *host_sender(const struct gossip *gossip, uint64_t delivery,
+                                         bool *ret_is_pulled)
+{
+    return senders_find(&gossip->node->deliveries.senders, &gossip->node->peers, delivery,
+                        ret_is_pulled);
 }

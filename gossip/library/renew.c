@@ -1,6 +1,6 @@
-/*
- * Renews the cluster's key, and the node's own.
- */
+#include "gossip/library/renew.h"
+
+#include "gossip/library/lifecycle.h"
 #include "gossip/renewal.h"
 
 #include <string.h>

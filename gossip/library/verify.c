@@ -10,13 +10,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/base/array.h"
 #include "gossip/format/eviction.h"
-#include "gossip/history/once.h"
 #include "gossip/format/proof.h"
+#include "gossip/history/once.h"
+#include "gossip/library/readable.h"
 #include "gossip/library/verify_floor.h"
 #include "gossip/members/members.h"
 #include "gossip/state/outbox.h"
-#include "gossip/base/array.h"
 #include "gossip/values/key_index.h"
 
 /* What the check computes from the events of one author. */

@@ -4,8 +4,10 @@
 #include <string.h>
 
 #include "cmd/lab/base/allocate.h"
-#include "gossip/library/host.h"
 #include "gossip/library/reads/reader.h"
+#include "gossip/library/reads/reader_steps.h"
+#include "gossip/library/reads/view.h"
+#include "gossip/reader.h"
 #include "gossip/sync/progress/readiness.h"
 #include "gossip/values/key_index.h"
 #include "gossip/view.h"

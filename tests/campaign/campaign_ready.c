@@ -12,7 +12,7 @@
 
 #include "cmd/lab/base/allocate.h"
 #include "gossip/base/least.h"
-#include "gossip/library/host.h"
+#include "gossip/library/writes/queue.h"
 #include "gossip/members/lacks.h"
 
 /* By then a node has given up waiting for peers, also for those that had answered. */

@@ -16,7 +16,6 @@
 #include <string.h>
 
 #include "cmd/lab/sim/world/world_state.h"
-#include "gossip/library/host.h"
 #include "gossip/library/service.h"
 #include "gossip/members/absence.h"
 #include "gossip/retention.h"

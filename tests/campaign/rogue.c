@@ -7,7 +7,7 @@
 #include "cmd/lab/base/allocate.h"
 #include "cmd/lab/sim/world/world_state.h"
 #include "gossip/base/bytes.h"
-#include "gossip/library/host.h"
+#include "gossip/library/read.h"
 #include "gossip/library/service.h"
 #include "gossip/sync/send/flow.h"
 #include "tests/campaign/rogue_state.h"

@@ -67,12 +67,13 @@ static struct row look(struct world *world, size_t index, const char *name)
 
     assert_int_equal(names_of(node->gossip, &names), GOSSIP_OK);
     assert_int_equal(lags_update(&lags, &(struct subject){.gossip = node->gossip, .names = names},
-                                 node->store, PERIOD_MS, wall_ms(&world->time.base)),
+                                 PERIOD_MS, wall_ms(&world->time.base)),
                      GOSSIP_OK);
     for (const struct lag *lag = lags.items; lag < lags.items + lags.count; lag++) {
         if (strcmp(lag->name, name) != 0)
             continue;
-        row = (struct row){lag->state, lag->level, lag->is_known ? lag->lacks : UINT64_MAX,
+        row = (struct row){lag->state, lag->level,
+                           lag->measured.is_known ? lag->measured.lacks : UINT64_MAX,
                            lag->behind_ms, ""};
         snprintf(row.why, sizeof(row.why), "%s", lag->why.data);
     }

@@ -15,7 +15,7 @@
 #include <sys/un.h>
 
 #include "cmd/server/server.h"
-#include "gossip/library/host.h"
+#include "gossip/library/node_status.h"
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
 #include "gossip/renewal.h"
@@ -56,7 +56,7 @@ static void test_options_reach_the_node(void **)
 
     assert_int_equal(start(""), GOSSIP_OK);
     options = &server->gossip->options;
-    assert_true(host_is_restorable(server->gossip));
+    assert_true(node_status(server->gossip).is_restorable);
     assert_true(options->retention == nullptr && options->saver != nullptr);
     assert_int_equal(start("--restorable=no --keep 1h --store-max 8MB --absent-after 1h"),
                      GOSSIP_OK);

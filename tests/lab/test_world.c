@@ -14,7 +14,7 @@
 
 #include "cmd/lab/sim/world/world.h"
 #include "gossip/format/identity.h"
-#include "gossip/library/host.h"
+#include "gossip/library/lifecycle.h"
 #include "tests/campaign/spreading.h"
 
 static const struct virtual_link usual = {.latency_ms = 5, .jitter_ms = 40, .loss_ppm = 50000};

@@ -16,7 +16,7 @@
 #include <sys/wait.h>
 
 #include "gossip/directory.h"
-#include "gossip/library/host.h"
+#include "gossip/library/node_status.h"
 #include "gossip/library/service.h"
 #include "store/base/files.h"
 #include "store/base/lock.h"
@@ -266,7 +266,7 @@ static void test_directory_brings_saver_and_twin(void **)
     assert_int_equal(gossip_directory_open(".", nullptr, nullptr, 0, &directory), GOSSIP_OK);
     options = &gossip_directory_node(directory)->options;
     assert_non_null(options->saver);
-    assert_true(host_is_restorable(gossip_directory_node(directory)));
+    assert_true(node_status(gossip_directory_node(directory)).is_restorable);
     gossip_directory_close(directory);
 }
 

@@ -2,9 +2,12 @@
  * Who may admit, evict, remove and renew. Each case tests one condition.
  */
 #include "gossip/format/eviction.h"
+#include "gossip/library/admin/evict.h"
 #include "gossip/library/admin/member_expiry.h"
 #include "gossip/library/admin/own_records.h"
+#include "gossip/library/lifecycle.h"
 #include "gossip/members/members.h"
+#include "gossip/reader.h"
 #include "gossip/renewal.h"
 #include "tests/stories/guests.h"
 #include "tests/support/by_hand.h"

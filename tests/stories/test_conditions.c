@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "gossip/library/handle.h"
+#include "gossip/library/reads/lacking.h"
 #include "gossip/reader.h"
 
 enum { OLD, NEW };

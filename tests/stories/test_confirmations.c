@@ -4,6 +4,7 @@
  */
 #include "gossip/format/eviction.h"
 #include "gossip/library/admin/member_expiry.h"
+#include "gossip/library/writes/unconfirmed.h"
 #include "gossip/renewal.h"
 #include "tests/stories/guests.h"
 #include "tests/stories/mocked_room.h"

@@ -3,7 +3,6 @@
  */
 #include "cmd/server/node/health/problems.h"
 #include "gossip/library/admin/own_records.h"
-#include "gossip/library/host.h"
 #include "gossip/state/targets.h"
 #include "gossip/sync/contact/liveness.h"
 #include "tests/support/by_hand.h"

@@ -16,7 +16,7 @@
 #include <cmocka.h>
 
 #include "gossip/format/datagram.h"
-#include "gossip/library/host.h"
+#include "gossip/library/read.h"
 #include "gossip/library/service.h"
 
 constexpr int NODES = 3;

@@ -15,11 +15,13 @@
 #include "cmd/server/node/health/causes.h"
 #include "cmd/server/node/health/verdict.h"
 #include "gossip/library/handle.h"
-#include "gossip/library/host.h"
+#include "gossip/library/node_status.h"
 #include "gossip/library/service.h"
+#include "gossip/library/writes/queue.h"
 #include "gossip/members/short_token.h"
 #include "gossip/membership.h"
 #include "gossip/publish/seen.h"
+#include "gossip/reader.h"
 
 static size_t count_epochs(struct world *world, unsigned node)
 {
@@ -63,10 +65,10 @@ STORY(silent_member_costs_an_epoch, .stores = ON_SQLITE, .seeds = 2, .has_bare_n
     for (unsigned i = 1; i <= 102; i++) {
         reboot(world, 0);
         assert_int_equal(epochs_after_a_write(world), 1 + i);
-        assert_true(i == 101 || host_outruns_budget(world_gossip(world, 0)) == (i > 100));
+        assert_true(i == 101 || node_status(world_gossip(world, 0)).outruns_budget == (i > 100));
     }
     world_run(world, STORY_HOUR_MS);
-    assert_false(host_outruns_budget(world_gossip(world, 0)));
+    assert_false(node_status(world_gossip(world, 0)).outruns_budget);
     story_end(story);
 }
 

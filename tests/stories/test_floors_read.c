@@ -13,7 +13,7 @@
 
 #include "gossip/base/splitmix.h"
 #include "gossip/floors/floor_store.h"
-#include "gossip/library/host.h"
+#include "gossip/library/reads/ancestor.h"
 #include "gossip/library/reads/log_tail.h"
 #include "gossip/library/service.h"
 #include "gossip/membership.h"

@@ -1,6 +1,7 @@
 /*
  * The judgement of members, and catching up with busy ones.
  */
+#include "gossip/library/admin/health.h"
 #include "gossip/state/keepalive.h"
 #include "tests/support/story.h"
 

@@ -1,7 +1,8 @@
 /*
  * A store gets a limit that it has outgrown.
  */
-#include "gossip/library/host.h"
+#include "gossip/library/disk/room.h"
+#include "gossip/library/disk/room_status.h"
 #include "tests/support/by_hand.h"
 
 enum { OWNER, PEER, KIB = 1 << 10, MIB = 1 << 20, LIMIT = 4 * MIB, AT_ONCE = 100, HOT_KEYS = 20 };

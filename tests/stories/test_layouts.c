@@ -11,7 +11,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "gossip/library/host.h"
+#include "gossip/library/admin/member_expiry.h"
 #include "gossip/membership.h"
 #include "gossip/renewal.h"
 #include "gossip/retention.h"

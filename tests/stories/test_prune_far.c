@@ -10,7 +10,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "gossip/library/host.h"
+#include "gossip/library/admin/membership.h"
 #include "tests/campaign/site.h"
 
 enum { OFFICE, WRITER, PRUNER, CLOSING = 4, NODES = 6 };

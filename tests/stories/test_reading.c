@@ -3,6 +3,8 @@
  */
 #include "gossip/format/archive.h"
 #include "gossip/format/token.h"
+#include "gossip/library/reads/reader_steps.h"
+#include "gossip/reader.h"
 #include "gossip/view.h"
 #include "tests/stories/mocked_room.h"
 #include "tests/support/by_hand.h"

@@ -10,10 +10,11 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "gossip/library/host.h"
+#include "gossip/library/reads/values.h"
 #include "gossip/library/service.h"
 #include "gossip/members/absence.h"
 #include "gossip/membership.h"
+#include "gossip/reader.h"
 #include "gossip/view.h"
 
 constexpr int BULK = 200;

@@ -2,7 +2,9 @@
  * A cluster that is written for ever: what pruning writes, when it begins, and what it gives back
  * to the budgets.
  */
-#include "gossip/library/host.h"
+#include "gossip/library/disk/quota.h"
+#include "gossip/library/disk/room_status.h"
+#include "gossip/library/node_status.h"
 #include "tests/support/by_hand.h"
 
 enum { WRITER, PEER, KEYS = 300, AT_ONCE = 100, MIB = 1 << 20 };
@@ -335,7 +337,7 @@ STORY(full_volume_ends_the_gathering, .stores = ON_SQLITE, .seed = 1)
 
 static bool writer_has_no_excuse(struct world *told)
 {
-    return host_find_outrun(world_gossip(told, WRITER)) == nullptr;
+    return node_status(world_gossip(told, WRITER)).outrun == nullptr;
 }
 
 STORY(both_ends_tell_of_a_writer_that_outruns_an_archive, .stores = ON_SQLITE, .seed = 1)
@@ -352,8 +354,9 @@ STORY(both_ends_tell_of_a_writer_that_outruns_an_archive, .stores = ON_SQLITE, .
                 story_tells(world, PEER, "an order");
         }
         if (why != OTHERS_BUILD_ON_IT)
-            assert_int_equal(host_outruns_budget(world_gossip(world, WRITER)), why == HOLDS_BACK);
-        assert_int_equal(host_find_above_budget(world_gossip(world, ARCHIVE), true) != nullptr,
+            assert_int_equal(node_status(world_gossip(world, WRITER)).outruns_budget,
+                             why == HOLDS_BACK);
+        assert_int_equal(node_status(world_gossip(world, ARCHIVE)).overrun != nullptr,
                          why == OTHERS_BUILD_ON_IT);
         if (why == HOLDS_BACK) {
             /* The archive now takes nothing at all, which no budget explains. */
@@ -364,7 +367,7 @@ STORY(both_ends_tell_of_a_writer_that_outruns_an_archive, .stores = ON_SQLITE, .
             world_fail_saves(world, ARCHIVE, GOSSIP_OK);
         }
         assert_true(world_run_until(world, story_in_step, STORY_HOUR_MS));
-        assert_false(host_outruns_budget(world_gossip(world, WRITER)));
+        assert_false(node_status(world_gossip(world, WRITER)).outruns_budget);
         story_end(story);
     }
 }

@@ -13,9 +13,11 @@
 #include <string.h>
 
 #include "gossip/library/disk/rebuild.h"
-#include "gossip/library/host.h"
+#include "gossip/library/renew.h"
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
+#include "gossip/reader.h"
+#include "gossip/renewal.h"
 #include "gossip/transport.h"
 
 constexpr int ABSENT = 5 * STORY_MINUTE_MS;

@@ -3,6 +3,7 @@
  * has given seqs two contents. All that it wrote on either branch is written again, once, whoever
  * holds it and whenever they turn up.
  */
+#include "gossip/library/node_status.h"
 #include "tests/support/story_values.h"
 
 #include <setjmp.h>
@@ -12,8 +13,6 @@
 #include <stdint.h>
 #include <string.h>
 #include <cmocka.h>
-
-#include "gossip/library/host.h"
 
 /* How often word stands in what node shows. */
 static unsigned count_of(struct world *world, unsigned node, const char *word)
@@ -611,12 +610,12 @@ STORY(last_member_writes_its_copies, .stores = ON_SQLITE)
     for (unsigned other = 1; other <= 2; other++) {
         world_run(world, STORY_HOUR_MS);
         assert_true(hides_own_put(world));
-        assert_true(host_count_hidden_writes(world_gossip(world, 0)) > 0);
+        assert_true(node_status(world_gossip(world, 0)).hidden_writes > 0);
         assert_true(world_evict_by(world, other, 0));
     }
     world_run(world, STORY_SECOND_MS);
     assert_string_equal(story_values(world, 0), "new");
-    assert_int_equal(host_count_hidden_writes(world_gossip(world, 0)), 0);
+    assert_int_equal(node_status(world_gossip(world, 0)).hidden_writes, 0);
     story_end(story);
 }
 

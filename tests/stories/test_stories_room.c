@@ -14,6 +14,7 @@
 
 #include "cmd/lab/sim/world/world_state.h"
 #include "gossip/format/salvaged.h"
+#include "gossip/library/admin/membership.h"
 #include "gossip/library/service.h"
 #include "gossip/members/holdings.h"
 #include "gossip/membership.h"

@@ -13,7 +13,9 @@
 #include "cmd/server/node/health/problems.h"
 #include "cmd/server/node/health/shortage.h"
 #include "gossip/format/datagram.h"
-#include "gossip/library/host.h"
+#include "gossip/library/admin/health.h"
+#include "gossip/library/admin/member_status.h"
+#include "gossip/library/node_status.h"
 
 enum { OFFICE, SHOP, DEPOT, HELLOS_MAX = 32 };
 
@@ -31,9 +33,9 @@ static size_t index_of(struct world *world, unsigned node, unsigned other)
     return 0;
 }
 
-static struct host_symptoms symptoms_of(struct world *world, unsigned node, unsigned other)
+static struct member_status symptoms_of(struct world *world, unsigned node, unsigned other)
 {
-    return host_symptoms(world_gossip(world, node), index_of(world, node, other));
+    return member_status(world_gossip(world, node), index_of(world, node, other));
 }
 
 static enum gossip_progress progress_of(struct world *world, unsigned node, unsigned other)
@@ -249,9 +251,9 @@ STORY(one_way_is_told_from_dead, .seeds = 4)
     story_end(story);
 }
 
-static struct host_clocks clocks_at(struct world *world, unsigned node)
+static struct status_clocks clocks_at(struct world *world, unsigned node)
 {
-    return host_clocks(world_gossip(world, node));
+    return node_status(world_gossip(world, node)).clocks;
 }
 
 STORY(wrong_clock_is_outvoted, .seeds = 8)
@@ -349,7 +351,6 @@ STORY(callers_of_another_cluster_must_persist, .seeds = 2)
     static struct recording recording;
     struct world *world = story_begin(story, 2);
     struct gossip_address from = world_address(world, SHOP);
-    struct gossip_address callers[HOST_CALLERS_MAX];
 
     recording.count = 0;
     virtual_network_set_tap(world_network(world), record_hello, &recording);
@@ -361,11 +362,11 @@ STORY(callers_of_another_cluster_must_persist, .seeds = 2)
     from.port++;
     for (unsigned i = 0; i < 12; i++, world_run(world, STORY_SECOND_MS)) {
         story_inject(world, OFFICE, &from, recording.hellos[0], GOSSIP_HELLO_SIZE);
-        assert_int_equal(host_foreign_callers(world_gossip(world, OFFICE), callers), i >= 10);
+        assert_int_equal(node_status(world_gossip(world, OFFICE)).caller_count, i >= 10);
     }
-    assert_true(address_equal(&callers[0], &from));
+    assert_true(address_equal(node_status(world_gossip(world, OFFICE)).callers, &from));
     world_run(world, 3 * (uint64_t)STORY_MINUTE_MS);
-    assert_int_equal(host_foreign_callers(world_gossip(world, OFFICE), callers), 0);
+    assert_int_equal(node_status(world_gossip(world, OFFICE)).caller_count, 0);
     story_end(story);
 }
 

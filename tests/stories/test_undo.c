@@ -18,7 +18,8 @@
 #include "gossip/base/least.h"
 #include "gossip/base/splitmix.h"
 #include "gossip/floors/prune.h"
-#include "gossip/library/host.h"
+#include "gossip/library/reads/key_log.h"
+#include "gossip/library/reads/undo.h"
 #include "gossip/library/service.h"
 
 enum { A, B, C, NODES };

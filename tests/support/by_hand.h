@@ -18,6 +18,7 @@
 
 #include "cmd/lab/sim/world/world_state.h"
 #include "gossip/library/admin/admit.h"
+#include "gossip/library/lifecycle.h"
 #include "gossip/library/reads/reader.h"
 #include "gossip/membership.h"
 #include "tests/support/story.h"

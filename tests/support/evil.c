@@ -7,7 +7,7 @@
 
 #include "gossip/base/bytes.h"
 #include "gossip/base/splitmix.h"
-#include "gossip/library/host.h"
+#include "gossip/library/read.h"
 #include "gossip/library/service.h"
 #include "gossip/sync/fetch/records_first.h"
 

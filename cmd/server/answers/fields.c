@@ -1,29 +1,30 @@
 #include "cmd/server/answers/fields.h"
 
 #include "cmd/server/node/health/subject.h"
+#include "gossip/library/admin/member_status.h"
 
 #define OR_NULL              .may_be_null = true
 #define METRIC(name_, help_) .metric = (name_), .help = (help_)
 
 const struct json_field peer_fields[] = {
-    {JSON_FIELD(struct shown_peer, "name", peer.name), OR_NULL},
-    {JSON_FIELD(struct shown_peer, "key", peer.key)},
-    {JSON_FIELD(struct shown_peer, "address", peer.address), OR_NULL},
-    {JSON_FIELD(struct shown_peer, "state", reach), .words = reach_words},
+    {JSON_FIELD(struct shown_peer, "name", status.peer.name), OR_NULL},
+    {JSON_FIELD(struct shown_peer, "key", status.peer.key)},
+    {JSON_FIELD(struct shown_peer, "address", status.peer.address), OR_NULL},
+    {JSON_FIELD(struct shown_peer, "state", status.reach), .words = reach_words},
     {JSON_FIELD(struct shown_peer, "standing", standing)},
-    {JSON_FIELD(struct shown_peer, "in_step", peer.in_step)},
-    {JSON_FIELD(struct shown_peer, "heard_ms", peer.heard_ms), OR_NULL},
-    {JSON_FIELD(struct shown_peer, "exchanges", peer.exchanges)},
-    {JSON_FIELD(struct shown_peer, "answered", peer.answered)},
+    {JSON_FIELD(struct shown_peer, "in_step", status.peer.in_step)},
+    {JSON_FIELD(struct shown_peer, "heard_ms", status.peer.heard_ms), OR_NULL},
+    {JSON_FIELD(struct shown_peer, "exchanges", status.peer.exchanges)},
+    {JSON_FIELD(struct shown_peer, "answered", status.peer.answered)},
     {JSON_FIELD(struct shown_peer, "author", author), OR_NULL},
     {JSON_FIELD(struct shown_peer, "lacks", lacks), OR_NULL},
     {JSON_FIELD(struct shown_peer, "lacks_since", lacks_since_ms), .is_time = true, OR_NULL},
     {JSON_FIELD(struct shown_peer, "version", version), OR_NULL},
     {JSON_FIELD(struct shown_peer, "progress", progress), OR_NULL},
-    {JSON_FIELD(struct shown_peer, "lacks_revocation", member.lacks_revocation)},
-    {JSON_FIELD(struct shown_peer, "removed", is_removed)},
-    {JSON_FIELD(struct shown_peer, "stopped", has_stopped)},
-    {JSON_FIELD(struct shown_peer, "round_trip_ms", round_trip_ms), OR_NULL},
+    {JSON_FIELD(struct shown_peer, "lacks_revocation", status.member.lacks_revocation)},
+    {JSON_FIELD(struct shown_peer, "removed", status.is_removed)},
+    {JSON_FIELD(struct shown_peer, "stopped", status.has_stopped)},
+    {JSON_FIELD(struct shown_peer, "round_trip_ms", status.round_trip_ms), OR_NULL},
     {},
 };
 

@@ -13,7 +13,14 @@
 #include "gossip/base/hex.h"
 #include "gossip/base/utf8.h"
 #include "gossip/format/identity.h"
-#include "gossip/library/host.h"
+#include "gossip/library/admin/evict.h"
+#include "gossip/library/node_status.h"
+#include "gossip/library/read.h"
+#include "gossip/library/reads/reader_steps.h"
+#include "gossip/library/reads/values.h"
+#include "gossip/library/renew.h"
+#include "gossip/library/writes/queue.h"
+#include "gossip/renewal.h"
 
 /* Names need no escapes. */
 static void put_dot(struct text *text, const char *field, const struct names *names,
@@ -245,7 +252,8 @@ void json_member(const struct subject *subject, const struct gossip_member *memb
     struct shown_member shown = {.member = *member,
                                  .state = subject_member_state(member->state),
                                  .is_absent = subject->transport ? &member->is_absent : nullptr,
-                                 .is_removed = subject_is_removed(subject, member),
+                                 .is_removed = member->state == GOSSIP_MEMBER_EVICTED &&
+                                               evict_is_only_removed(subject->gossip, member->key),
                                  .rights = rights_text(member->rights),
                                  .writes = member->writes ? member->writes : "all",
                                  .expiry_ms =
@@ -321,8 +329,8 @@ static void put_floor(struct text *text, const char *field, const struct subject
     json_put_string(text, "gap", gap_words[floor.gap]);
     json_put_string(text, "gap_peer", has_gap ? member.name : nullptr);
     if (floor.gap == GOSSIP_GAP_TAKING) {
-        json_put_number(text, "transfer_bytes", host_transfer(subject->gossip).bytes);
-        json_put_number(text, "transfer_values", host_transfer(subject->gossip).values);
+        json_put_number(text, "transfer_bytes", node_status(subject->gossip).transfer_bytes);
+        json_put_number(text, "transfer_values", node_status(subject->gossip).transfer_values);
     }
     json_close(text);
 }
@@ -531,13 +539,13 @@ void json_status(const struct subject *subject, struct text *ret_text)
     put_held(ret_text, "held", subject);
     json_put_row(ret_text, "peers", peer_count_fields, &peers);
     json_put_string(ret_text, "progress", progress_words[health_of_self(subject).progress]);
-    json_put_flag(ret_text, "outruns_budget", host_outruns_budget(subject->gossip));
+    json_put_flag(ret_text, "outruns_budget", node_status(subject->gossip).outruns_budget);
     revocations_put_alarms(subject, "alarms", ret_text);
     json_put_known(ret_text, "keys", subject->keys ? subject->keys->keys : UINT64_MAX);
     json_put_known(ret_text, "conflicts", subject->keys ? subject->keys->conflicts : UINT64_MAX);
     json_put_known(ret_text, "count_age_ms", subject->keys ? subject->keys->age_ms : UINT64_MAX);
     put_strangers(ret_text, "strangers", subject);
-    json_put_flag(ret_text, "restorable", host_is_restorable(subject->gossip));
+    json_put_flag(ret_text, "restorable", node_status(subject->gossip).is_restorable);
     json_put_flag(ret_text, "leaving", host_is_leaving(subject->gossip));
     put_verdicts(ret_text, "datagrams", &stats);
     json_put_row(ret_text, "counters", counter_fields, &stats);
@@ -555,7 +563,8 @@ void json_status(const struct subject *subject, struct text *ret_text)
         put_joins(ret_text, "joins", subject);
     verdict_put(subject, ret_text);
     json_put_number(ret_text, "running_ms", host_running_ms(subject->gossip));
-    json_put_string(ret_text, "push_limit", push_limit_words[host_push_limit(subject->gossip)]);
+    json_put_string(ret_text, "push_limit",
+                    push_limit_words[node_status(subject->gossip).push_limit]);
     json_put_flag(ret_text, "holds_cluster_key", subject_holds_cluster_key(subject));
     if (subject->websockets)
         put_websockets(ret_text, subject->websockets);

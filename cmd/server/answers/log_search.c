@@ -3,7 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "gossip/library/host.h"
+#include "gossip/library/order.h"
+#include "gossip/library/reads/key_log.h"
+#include "gossip/library/reads/log_tail.h"
 #include "gossip/values.h"
 
 /* Events to look at in one turn, a few milliseconds' work. Then other requests are served. */

@@ -16,7 +16,12 @@
 #include "cmd/server/node/health/verdict.h"
 #include "gossip/base/explanation.h"
 #include "gossip/base/hex.h"
-#include "gossip/library/host.h"
+#include "gossip/library/admin/evict.h"
+#include "gossip/library/admin/member_status.h"
+#include "gossip/library/node_status.h"
+#include "gossip/library/read.h"
+#include "gossip/library/writes/queue.h"
+#include "gossip/renewal.h"
 
 constexpr int TIME_WIDTH = 24; /* 2026-01-02T03:04:05.678Z */
 /* A longer clock does not widen its column: such a line is not aligned. */
@@ -274,26 +279,27 @@ static int add_peer(const struct subject *subject, size_t index, struct widths w
     struct text heard = {};
     struct text answered = {};
     struct text lack = {};
-    struct state_word state = state_words[health_state(subject, index)];
+    struct state_word state;
     struct shown_peer shown;
-    const struct gossip_peer *peer = &shown.peer;
+    const struct gossip_peer *peer = &shown.status.peer;
     int error = subject_peer(subject, index, &shown);
     bool is_sound;
 
     if (error < 0)
         return error;
-    is_sound = shown.reach == REACH_LEFT || strcmp(shown.standing, "member") == 0 ||
-               subject_is_replaced(subject, peer->key);
+    state = state_words[shown.status.state];
+    is_sound = shown.status.reach == REACH_LEFT || strcmp(shown.standing, "member") == 0 ||
+               shown.status.state == SHOWN_REPLACED;
     if (peer->address.port != 0)
         gossip_address_to_text(&peer->address, address);
     hex_write(peer->key, KEY_DIGITS, key);
-    if (widths.is_narrow && shown.reach == REACH_INDIRECT)
+    if (widths.is_narrow && shown.status.reach == REACH_INDIRECT)
         text_add(&heard, "by others");
     else
         add_duration(&heard, peer->heard_ms);
     text_print(&answered, "%" PRIu64 " of %" PRIu64, peer->answered, peer->exchanges);
     if (shown.lacks == UINT64_MAX)
-        text_add(&lack, shown.member.state == GOSSIP_MEMBER_ACTIVE ? "unknown" : "-");
+        text_add(&lack, shown.status.member.state == GOSSIP_MEMBER_ACTIVE ? "unknown" : "-");
     else
         text_add_number(&lack, shown.lacks);
     if (shown.lacks_since_ms != UINT64_MAX && !widths.is_narrow) {
@@ -307,7 +313,7 @@ static int add_peer(const struct subject *subject, size_t index, struct widths w
                                 {key, COLOUR_NONE},
                                 {address, COLOUR_NONE},
                                 {state.word, state.colour},
-                                {shown.is_removed ? "removed" : shown.standing,
+                                {shown.status.is_removed ? "removed" : shown.standing,
                                  is_sound ? COLOUR_NONE : COLOUR_BAD},
                                 {peer->in_step ? "yes" : "no", COLOUR_NONE},
                                 {heard.data, COLOUR_NONE},
@@ -323,11 +329,12 @@ static int add_peer(const struct subject *subject, size_t index, struct widths w
 
 static void add_stops(const struct subject *subject, bool is_narrow, struct text *ret_text)
 {
-    struct gossip_peer peer;
+    for (size_t i = 0; i < gossip_peer_count(subject->gossip); i++) {
+        struct member_status status = member_status(subject->gossip, i);
 
-    for (size_t i = 0; host_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++)
-        if (host_has_stopped(subject->gossip, i) && !subject_is_former(subject, i, &peer))
-            text_print(ret_text, "%s has stopped\n", peer_name(subject, &peer, is_narrow));
+        if (status.has_stopped && status.takes_part)
+            text_print(ret_text, "%s has stopped\n", peer_name(subject, &status.peer, is_narrow));
+    }
 }
 
 /* Addresses to join where no node has answered. */
@@ -391,7 +398,7 @@ int plain_peers(const struct subject *subject, bool is_narrow, struct text *ret_
         return GOSSIP_OK;
     }
     for (size_t i = 0; host_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++) {
-        if (former > 0 && host_is_former(subject->gossip, i))
+        if (former > 0 && member_status(subject->gossip, i).is_former)
             continue;
         if (strlen(peer_name(subject, &peer, is_narrow)) > widths.name)
             widths.name = strlen(peer_name(subject, &peer, is_narrow));
@@ -402,9 +409,9 @@ int plain_peers(const struct subject *subject, bool is_narrow, struct text *ret_
     add_row(headings, widths, subject->colour, ret_text);
     for (size_t i = 0; i < count && error >= 0; i++) {
         if (host_peer(subject->gossip, i, &peer) < 0 ||
-            (former > 0 && host_is_former(subject->gossip, i)))
+            (former > 0 && member_status(subject->gossip, i).is_former))
             continue;
-        if (subject->folding != FOLD_NONE && subject_is_replaced(subject, peer.key))
+        if (subject->folding != FOLD_NONE && member_is_replaced(subject->gossip, peer.key))
             replaced++;
         else
             error = add_peer(subject, i, widths, ret_text);
@@ -547,9 +554,9 @@ static void add_cuts(const struct subject *subject, struct text *ret_text)
         colour_add_label(ret_text, subject->colour, label);
         text_print(ret_text, "%s: nothing counts from %" PRIu64 " on, by %s; ", author.name,
                    author.cut,
-                   author.is_forked                           ? "a fork"
-                   : subject_is_replaced(subject, author.key) ? "a change of its key"
-                                                              : "an eviction");
+                   author.is_forked                                  ? "a fork"
+                   : member_is_replaced(subject->gossip, author.key) ? "a change of its key"
+                                                                     : "an eviction");
         add_count(ret_text, subject->colour, COLOUR_BAD, author.contested);
         text_add(ret_text, " of its events here are contested");
         if (author.floor >= author.cut && author.contested > 0)
@@ -589,7 +596,7 @@ static void add_peers(const struct subject *subject, struct text *ret_text)
     uint64_t counts[SHOWN_STATES] = {};
 
     for (size_t i = 0; i < gossip_peer_count(subject->gossip); i++)
-        counts[health_state(subject, i)]++;
+        counts[member_status(subject->gossip, i).state]++;
     colour_add_label(ret_text, subject->colour, "peers");
     text_print(ret_text, "%" PRIu64 " known, %" PRIu64 " ", peers.known, counts[SHOWN_ALIVE]);
     colour_add(ret_text, subject->colour,
@@ -606,7 +613,8 @@ static void add_peers(const struct subject *subject, struct text *ret_text)
 static void add_progress(const struct subject *subject, struct text *ret_text)
 {
     if (subject->transport) {
-        enum shown_state state = health_state(subject, gossip_peer_count(subject->gossip));
+        enum shown_state state =
+            member_status(subject->gossip, gossip_peer_count(subject->gossip)).state;
         size_t stuck = problems_find_member(subject, PROBLEM_STUCK);
 
         colour_add_label(ret_text, subject->colour, "progress");
@@ -721,7 +729,7 @@ static void add_writing(const struct subject *subject, const struct gossip_autho
         colour_add(ret_text, subject->colour, COLOUR_BAD, "no", 0);
         text_add(ret_text, "; ");
         problem_text(subject, PROBLEM_LEAVING, true, ret_text);
-    } else if (stats->read_only || host_keeps_no_writes(subject->gossip)) {
+    } else if (stats->read_only || node_status(subject->gossip).keeps_no_writes) {
         colour_add(ret_text, subject->colour, COLOUR_BAD, "no", 0);
         text_print(ret_text, ": %s; %s", shortage_explain(subject).cause,
                    shortage_explain(subject).remedy);
@@ -755,7 +763,7 @@ static void add_push_limit(const struct subject *subject, struct text *ret_text)
         [PUSH_SINGLE_COPY] = "--single-copy is set",
         [PUSH_QUICKER] = "a peer with a wider line passes them on more quickly",
         [PUSH_RELAYS] = "the cluster is large"};
-    enum push_limit limit = host_push_limit(subject->gossip);
+    enum push_limit limit = node_status(subject->gossip).push_limit;
 
     if (limit == PUSH_TO_ALL)
         return;

@@ -12,7 +12,10 @@
 #include "cmd/server/node/health/health.h"
 #include "cmd/server/node/health/members.h"
 #include "gossip/base/least.h"
-#include "gossip/library/host.h"
+#include "gossip/library/admin/member_status.h"
+#include "gossip/library/disk/room_status.h"
+#include "gossip/library/node_status.h"
+#include "gossip/library/read.h"
 
 constexpr int KEY_BYTES = 8;
 constexpr int HOLDERS_MAX = 5;
@@ -53,13 +56,13 @@ void plain_members(const struct subject *subject, struct text *ret_text)
         struct state_word state;
         size_t column;
 
-        if (folded > 0 && host_is_former(subject->gossip, i))
+        if (folded > 0 && member_status(subject->gossip, i).is_former)
             continue;
-        if (subject->folding != FOLD_NONE && subject_is_replaced(subject, member.key)) {
+        if (subject->folding != FOLD_NONE && member_is_replaced(subject->gossip, member.key)) {
             replaced++;
             continue;
         }
-        state = state_words[health_state(subject, i)];
+        state = state_words[member_status(subject->gossip, i).state];
         issuer = member.issuer ? members_name(subject, member.issuer) : "(cluster)";
         text_print(ret_text, "%-*s  ", (int)width, member.name);
         text_add_hex(ret_text, member.key, KEY_BYTES);
@@ -108,7 +111,7 @@ static void add_shift_advice(const struct subject *subject, struct text *text)
 
     for (size_t i = 0; host_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++) {
         if (!subject_member(subject, i, &member) || member.hold != GOSSIP_HOLD_UNKNOWN ||
-            subject_reach(subject, i, &peer) != REACH_UNREACHED)
+            member_status(subject->gossip, i).reach != REACH_UNREACHED)
             continue;
         colour_add_label(text, subject->colour, "");
         text_add(text, "if this node never runs at the same time as a member, keep a hub running "
@@ -241,8 +244,8 @@ static void add_floor(const struct subject *subject, struct text *text)
         return;
     colour_add_label(text, subject->colour, "transfer");
     text_print(text, "%s so far, with %" PRIu64 " values\n",
-               units_write_size(host_transfer(subject->gossip).bytes).text,
-               host_transfer(subject->gossip).values);
+               units_write_size(node_status(subject->gossip).transfer_bytes).text,
+               node_status(subject->gossip).transfer_values);
 }
 
 static void add_overtaken(const struct subject *subject, struct text *text)

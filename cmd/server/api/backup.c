@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "cmd/server/answers/json.h"
-#include "gossip/library/host.h"
+#include "gossip/library/admin/health.h"
 
 void api_forget_backup(struct backup *backup)
 {

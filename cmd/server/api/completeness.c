@@ -5,7 +5,8 @@
 
 #include "cmd/base/json_writer.h"
 #include "gossip/base/least.h"
-#include "gossip/library/host.h"
+#include "gossip/library/admin/health.h"
+#include "gossip/library/reads/lacking.h"
 
 /* 0: the request takes what is there. */
 static enum gossip_use use_of(const struct api *api, const struct api_request *request)

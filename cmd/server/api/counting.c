@@ -2,7 +2,7 @@
 
 #include "cmd/base/now.h"
 #include "gossip/base/least.h"
-#include "gossip/library/host.h"
+#include "gossip/library/reads/census.h"
 
 constexpr uint64_t WANTED_MS = 300000;
 constexpr uint64_t IDLE_SLICE_MS = 2;

@@ -6,7 +6,7 @@
 #include "cmd/base/args/fault_lines.h"
 #include "cmd/server/answers/json.h"
 #include "gossip/format/event.h"
-#include "gossip/library/host.h"
+#include "gossip/library/read.h"
 
 void api_aim_faults(struct gossip_transport *faults, struct gossip *gossip)
 {

@@ -3,7 +3,7 @@
 
 #include "cmd/base/json_writer.h"
 #include "cmd/server/answers/json.h"
-#include "gossip/library/host.h"
+#include "gossip/library/reads/key_history.h"
 
 struct history_stream {
     struct api_stream stream;

@@ -7,7 +7,8 @@
 
 #include "cmd/base/json_writer.h"
 #include "cmd/server/answers/json.h"
-#include "gossip/library/host.h"
+#include "gossip/library/reads/cursor.h"
+#include "gossip/library/reads/sum.h"
 
 struct keys {
     struct api_stream stream;

@@ -12,7 +12,7 @@
 #include "cmd/server/answers/json.h"
 #include "cmd/server/api/batch.h"
 #include "cmd/server/node/health/names.h"
-#include "gossip/library/host.h"
+#include "gossip/library/writes/queue.h"
 
 struct api_lines {
     struct api *api;

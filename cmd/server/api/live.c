@@ -6,7 +6,7 @@
 #include "cmd/base/now.h"
 #include "cmd/server/api/state.h"
 #include "gossip/base/least.h"
-#include "gossip/library/host.h"
+#include "gossip/library/read.h"
 
 constexpr int MARK_MS = 1000;
 /* Readers share a look for this long, plus 50 times the processor time that it took. */
@@ -97,8 +97,7 @@ static int look(struct api *api, const struct subject *subject)
     /* In this order the node works out each author's clocks in one pass. */
     error = recent_update(&live->recent, subject->gossip, goes_on);
     if (error == GOSSIP_OK)
-        error = lags_update(&live->lags, subject, api->options.store, api->options.period_ms,
-                            live->wall_ms);
+        error = lags_update(&live->lags, subject, api->options.period_ms, live->wall_ms);
     if (error < 0)
         return error;
     live->keys = counting_go_on(&api->counting, subject->gossip,

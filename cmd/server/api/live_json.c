@@ -76,7 +76,7 @@ static void add_member(const struct lag *lag, struct text *text)
     json_put_string(text, "state", lag->state);
     json_put_string(text, "level", levels[lag->level]);
     json_put_string(text, "why", lag->why.data);
-    json_put_known(text, "lacks", lag->is_known ? lag->lacks : UINT64_MAX);
+    json_put_known(text, "lacks", lag->measured.is_known ? lag->measured.lacks : UINT64_MAX);
     json_put_known(text, "behind_ms", lag->behind_ms);
     json_put_known(text, "heard_ms", lag->heard_ms);
     json_put_string(text, "shown_as", lag->shown_as.word);

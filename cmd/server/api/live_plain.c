@@ -109,8 +109,8 @@ static void add_member(const struct lag *lag, bool colour, size_t width, bool is
 {
     colour_add(text, colour, COLOUR_NONE, lag->name, width + 2);
     colour_add(text, colour, lag->shown_as.colour, lag->shown_as.word, STATE_WIDTH);
-    if (lag->is_known)
-        text_print(text, " %7" PRIu64, lag->lacks);
+    if (lag->measured.is_known)
+        text_print(text, " %7" PRIu64, lag->measured.lacks);
     else
         text_print(text, " %7s", lag->level == LAG_GONE ? "-" : "?");
     add_span(text, lag->behind_ms);

@@ -10,7 +10,7 @@
 #include "cmd/base/now.h"
 #include "cmd/server/answers/json.h"
 #include "cmd/server/answers/log_search.h"
-#include "gossip/library/host.h"
+#include "gossip/library/reads/reader_steps.h"
 
 struct log_stream {
     struct api_stream stream; /* Its names stay those of the time when the log was opened. */

@@ -15,7 +15,10 @@
 #include "cmd/server/node/turns.h"
 #include "gossip/base/hex.h"
 #include "gossip/base/least.h"
-#include "gossip/library/host.h"
+#include "gossip/library/admin/member_lag.h"
+#include "gossip/library/admin/member_status.h"
+#include "gossip/library/node_status.h"
+#include "gossip/library/read.h"
 
 /* A value that is left out, as Prometheus recommends. */
 #define UNKNOWN UINT64_MAX
@@ -112,7 +115,7 @@ static void gather_members(const struct subject *subject, struct figures *all)
             all->progresses[health.progress]++;
         all->holds[member.hold]++;
         all->lacking_revocation += member.lacks_revocation;
-        all->one_way += host_symptoms(subject->gossip, i).greets_from != nullptr;
+        all->one_way += member_status(subject->gossip, i).greets_from != nullptr;
         all->absent += member.is_absent;
         all->overtaken += member.is_overtaken;
         all->kept_bytes = most(all->kept_bytes, subject_kept_for(subject, &member));
@@ -192,10 +195,13 @@ static void add_lags(const struct subject *subject, const char *name, struct tex
     size_t count = 0;
 
     for (size_t i = 0; subject_member(subject, i, &member); i++) {
+        struct member_lag lag;
         size_t place = count;
 
         if (member.is_self || member.state != GOSSIP_MEMBER_ACTIVE)
             continue;
+        if (member_lag(subject->gossip, i, AGE_NONE, &lag) == GOSSIP_OK)
+            member.lacks = lag.lacks; /* Else its receipts must do. */
         for (; place > 0 && worst[place - 1].lacks < member.lacks; place--)
             worst[place] = worst[place - 1];
         worst[place] = member;
@@ -350,7 +356,7 @@ static void add_all(struct api *api, const struct subject *subject, const struct
          .value = all->lacking_revocation},
         {"gossip_outruns_budget",
          "1 while this node writes more than the budget lets its peers take.",
-         .value = host_outruns_budget(subject->gossip)},
+         .value = node_status(subject->gossip).outruns_budget},
         {"gossip_member_lacks_events",
          "Events here that a member has not confirmed, for the ten that lack most.",
          .add = add_lags},

@@ -6,7 +6,8 @@
 #include "cmd/server/answers/json.h"
 #include "cmd/server/api/state.h"
 #include "cmd/server/node/health/advice.h"
-#include "gossip/library/host.h"
+#include "gossip/library/admin/membership.h"
+#include "gossip/library/node_status.h"
 
 constexpr int NAMED_MAX = 3;
 
@@ -80,7 +81,7 @@ static void explain_received(const struct subject *subject, const struct api_wai
         text_add(ret_text, "; a member says that it has pruned the event, which this node cannot "
                            "check while it is behind, so ask at another node, or see "
                            "`gossip status` here");
-    if (named > 0 && host_outruns_budget(subject->gossip))
+    if (named > 0 && node_status(subject->gossip).outruns_budget)
         text_add(ret_text, "; this node has written more than the budget lets its peers take, so "
                            "the event may wait behind earlier ones (see --budget)");
 }

@@ -8,7 +8,8 @@
 #include "cmd/server/answers/json.h"
 #include "cmd/server/api/state.h"
 #include "cmd/server/api/wait.h"
-#include "gossip/library/host.h"
+#include "gossip/library/admin/membership.h"
+#include "gossip/library/admin/own_records.h"
 
 /* How long an answer waits for the members that somebody hears. */
 constexpr int SPREADING_MS = 3000;

@@ -8,7 +8,9 @@
 #include "cmd/base/json_writer.h"
 #include "cmd/server/api/wait.h"
 #include "cmd/server/node/health/members.h"
-#include "gossip/library/host.h"
+#include "gossip/library/admin/member_status.h"
+#include "gossip/library/admin/membership.h"
+#include "gossip/library/lifecycle.h"
 
 constexpr int FETCHING_MS = 2000;
 

@@ -5,7 +5,7 @@
 
 #include "cmd/base/now.h"
 #include "cmd/server/api/shared_lines.h"
-#include "gossip/library/host.h"
+#include "gossip/library/reads/reader_steps.h"
 
 /* A stream of another user holds pruning back for so long after it was last read, and has so long
  * to catch up with the events of one moment. */

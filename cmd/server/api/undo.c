@@ -5,7 +5,7 @@
 
 #include "cmd/base/json_writer.h"
 #include "cmd/server/answers/json.h"
-#include "gossip/library/host.h"
+#include "gossip/library/reads/undo.h"
 
 #define USE_BACKUP "read the old values with `gossip view --backup FILE`"
 

@@ -6,7 +6,8 @@
 
 #include "cmd/server/answers/json.h"
 #include "cmd/server/api/batch.h"
-#include "gossip/library/host.h"
+#include "gossip/library/reads/ancestor.h"
+#include "gossip/library/reads/values.h"
 
 struct gossip_values *api_open_values(struct api *api, const struct gossip_query *given,
                                       struct api_response *response)

@@ -7,7 +7,11 @@
 #include "cmd/base/now.h"
 #include "cmd/server/answers/json.h"
 #include "cmd/server/api/shared_lines.h"
-#include "gossip/library/host.h"
+#include "gossip/library/admin/health.h"
+#include "gossip/library/indexing.h"
+#include "gossip/library/reads/reader_steps.h"
+#include "gossip/library/reads/values.h"
+#include "gossip/library/reads/view.h"
 #include "gossip/view.h"
 
 /* Without keys before it, "current" comes at most so often, and at least with each heartbeat. */

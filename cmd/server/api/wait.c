@@ -10,7 +10,12 @@
 #include "cmd/server/node/health/health.h"
 #include "cmd/server/node/health/members.h"
 #include "gossip/base/splitmix.h"
-#include "gossip/library/host.h"
+#include "gossip/library/admin/health.h"
+#include "gossip/library/admin/member_status.h"
+#include "gossip/library/admin/membership.h"
+#include "gossip/library/read.h"
+#include "gossip/library/reads/lacking.h"
+#include "gossip/library/reads/reader_steps.h"
 
 constexpr int DEFAULT_MS = 60000;
 /* An error names at most so many missing nodes or authors. */
@@ -76,7 +81,8 @@ static struct steps count_steps(const struct subject *subject, const struct api_
     struct gossip_peer peer;
 
     for (size_t i = 0; host_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++) {
-        if (peer.state != GOSSIP_PEER_ALIVE || subject_reach(subject, i, &peer) != REACH_ALIVE)
+        if (peer.state != GOSSIP_PEER_ALIVE ||
+            member_status(subject->gossip, i).reach != REACH_ALIVE)
             continue;
         steps.alive++;
         steps.members += splitmix_next(&(struct splitmix){i});
@@ -100,7 +106,7 @@ static void explain_step(const struct subject *subject, const struct api_wait *w
         if (host_has_never_had_values(subject->gossip))
             text_add(ret_text, ", and this one has never had its cluster's values");
         for (size_t i = 0; host_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++) {
-            if (host_has_stopped(subject->gossip, i)) {
+            if (member_status(subject->gossip, i).has_stopped) {
                 text_print(ret_text, ", and %s has stopped", peer.name);
                 break;
             }
@@ -123,7 +129,8 @@ static void explain_step(const struct subject *subject, const struct api_wait *w
             alive == 1 ? "" : "s", alive == 1 ? "s" : "", missing, missing == 1 ? "is" : "are");
     for (size_t i = 0; named < NAMED_MAX && host_peer(subject->gossip, i, &peer) == GOSSIP_OK;
          i++) {
-        if (subject_reach(subject, i, &peer) != REACH_ALIVE || is_done(subject, wait, i, &peer))
+        if (member_status(subject->gossip, i).reach != REACH_ALIVE ||
+            is_done(subject, wait, i, &peer))
             continue;
         text_print(ret_text, "%s %s", named > 0 ? "," : "", peer.name ? peer.name : "?");
         named++;
@@ -143,7 +150,7 @@ static bool is_in_step(const struct subject *subject, const struct api_wait *wai
 
 static bool is_left_out(const struct subject *subject, size_t index)
 {
-    return !host_is_former(subject->gossip, index) && members_is_unheard(subject, index);
+    return !member_status(subject->gossip, index).is_former && members_is_unheard(subject, index);
 }
 
 static void answer_step(const struct subject *subject, const struct api_wait *wait,

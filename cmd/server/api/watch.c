@@ -15,7 +15,9 @@
 #include "cmd/server/answers/json.h"
 #include "cmd/server/answers/log_filter.h"
 #include "cmd/server/api/shared_lines.h"
-#include "gossip/library/host.h"
+#include "gossip/library/reads/reader_steps.h"
+#include "gossip/library/reads/values.h"
+#include "gossip/reader.h"
 
 /* A notice is an HTTP header, so it must be short. Past this size it only
  * says that there is more. */

@@ -5,7 +5,7 @@
 
 #include "cmd/base/now.h"
 #include "gossip/base/least.h"
-#include "gossip/library/host.h"
+#include "gossip/library/writes/conditions.h"
 
 /* A publication that waits for longer, as for other members, ends when its client goes. */
 constexpr int UNWATCHED_MS = 100;

@@ -6,7 +6,7 @@
 #define CMD_INVITE_DATAGRAMS_H
 
 #include "cmd/server/invite/line.h"
-#include "gossip/library/host.h"
+#include "gossip/library/admin/admit.h"
 
 /* Both have this size, so nobody can use the inviter to send more bytes than they have sent. */
 constexpr int INVITE_DATAGRAM_SIZE = 896;

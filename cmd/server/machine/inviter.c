@@ -6,7 +6,11 @@
 
 #include "cmd/base/now.h"
 #include "gossip/base/bucket.h"
-#include "gossip/library/host.h"
+#include "gossip/library/admin/evict.h"
+#include "gossip/library/admin/member_expiry.h"
+#include "gossip/library/admin/membership.h"
+#include "gossip/library/lifecycle.h"
+#include "gossip/library/renew.h"
 #include "gossip/membership.h"
 
 constexpr int WAITING_MAX = 16;

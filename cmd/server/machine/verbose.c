@@ -7,7 +7,9 @@
 #include "cmd/server/answers/plain.h"
 #include "cmd/server/node/health/names.h"
 #include "cmd/server/node/health/subject.h"
-#include "gossip/library/host.h"
+#include "gossip/library/lifecycle.h"
+#include "gossip/library/node_status.h"
+#include "gossip/library/read.h"
 #include "transport/udp.h"
 
 constexpr int ACTIVITIES_MAX = 400; /* More than the log takes at once of all these kinds. */
@@ -163,7 +165,7 @@ static void write_line(const struct verbose *verbose, const struct names *names,
 
 static void write_push_limit(struct verbose *verbose)
 {
-    enum push_limit limit = host_push_limit(verbose->gossip);
+    enum push_limit limit = node_status(verbose->gossip).push_limit;
 
     if (limit == verbose->push_limit)
         return;

@@ -7,7 +7,7 @@
 #include "gossip/base/bytes.h"
 #include "gossip/base/least.h"
 #include "gossip/format/datagram.h"
-#include "gossip/library/host.h"
+#include "gossip/library/admin/ways.h"
 #include "transport/address.h"
 
 /* The pause between two beacons doubles from the first time to the second. */

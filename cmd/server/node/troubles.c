@@ -9,7 +9,12 @@
 #include "cmd/server/node/health/names.h"
 #include "cmd/server/node/health/problems.h"
 #include "cmd/server/node/health/revocations.h"
-#include "gossip/library/host.h"
+#include "gossip/library/admin/health.h"
+#include "gossip/library/admin/member_status.h"
+#include "gossip/library/admin/own_records.h"
+#include "gossip/library/disk/room_status.h"
+#include "gossip/library/node_status.h"
+#include "gossip/library/read.h"
 
 constexpr int LOOK_MS = 1000;
 constexpr int ALARMS_SHOWN = 3;
@@ -57,17 +62,19 @@ static void tell_progress(struct subject subject, size_t index, const struct gos
 static void look(struct troubles *troubles, const struct subject *subject, size_t index,
                  struct told *told, struct log *log)
 {
-    struct host_symptoms symptoms = host_symptoms(subject->gossip, index);
-    bool is_one_way = symptoms.greets_from != nullptr;
+    struct member_status status = member_status(subject->gossip, index);
+    bool is_one_way = status.greets_from != nullptr;
     struct gossip_health health;
     bool is_trouble;
 
-    if (told->runs_twice != (symptoms.cut_off_at != nullptr)) {
+    if (told->runs_twice != (status.cut_off_at != nullptr)) {
         struct telling telling;
 
         told->runs_twice = finding_tell_of(subject, cause_of_running_twice, index, &telling);
         tell(subject, index, finding_word(PROBLEM_RUNS_TWICE), &telling, log);
     }
+    if (status.member.is_self)
+        health_pursue(subject->gossip);
     if (!health_of(subject, index, &health)) {
         told->progress = 0;
         return;
@@ -125,7 +132,7 @@ static void look_at_values(struct troubles *troubles, const struct subject *subj
 static void look_at_addresses(struct troubles *troubles, const struct subject *subject,
                               struct log *log)
 {
-    uint64_t count = host_count_left_out(subject->gossip);
+    uint64_t count = node_status(subject->gossip).left_out;
 
     if (count <= 2 * troubles->left_out)
         return;

@@ -8,10 +8,11 @@
 #include <unistd.h>
 
 #include "cmd/base/now.h"
+#include "gossip/base/bytes.h"
 #include "gossip/base/least.h"
 #include "gossip/base/splitmix.h"
 #include "gossip/format/datagram.h"
-#include "gossip/library/host.h"
+#include "gossip/library/read.h"
 #include "transport/address.h"
 
 constexpr int STRANGER_MS = 10000;

@@ -9,7 +9,10 @@
 #include "cmd/verbs/common/recover_files.h"
 #include "gossip/format/frame.h"
 #include "gossip/format/identity.h"
-#include "gossip/library/host.h"
+#include "gossip/library/admin/own_records.h"
+#include "gossip/library/lifecycle.h"
+#include "gossip/library/read.h"
+#include "gossip/library/reads/lacking.h"
 
 constexpr size_t AUTHORS_MOST = 1 << 20; /* A higher number is damage. */
 

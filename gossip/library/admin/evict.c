@@ -1,7 +1,5 @@
-/*
- * Evicts and removes members. An eviction names the member's events and certificates that this node
- * has.
- */
+#include "gossip/library/admin/evict.h"
+
 #include <stdlib.h>
 #include <string.h>
 

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "gossip/base/least.h"
+#include "gossip/library/admin/evict.h"
 #include "gossip/library/handle.h"
 #include "gossip/members/absence.h"
 #include "gossip/members/holdings.h"
@@ -209,4 +210,11 @@ int member_expiry_work(struct gossip *gossip)
     }
     free(keys.data);
     return error == GOSSIP_ERR_NOMEM || gossip->failed < 0 ? error : GOSSIP_OK;
+}
+
+void host_lend_key(struct gossip *gossip, struct gossip_cluster *(*read)(void *context),
+                   void *context)
+{
+    gossip->key_reader.read = read;
+    gossip->key_reader.context = context;
 }

@@ -1,2 +1,2 @@
-sources = files('admit.c', 'evict.c', 'health.c', 'joins.c', 'member_expiry.c', 'membership.c',
-  'own_records.c', 'ways.c')
+sources = files('admit.c', 'evict.c', 'health.c', 'joins.c', 'member_expiry.c', 'member_lag.c',
+  'member_status.c', 'membership.c', 'own_records.c', 'ways.c')

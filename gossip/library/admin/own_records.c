@@ -60,3 +60,27 @@ int own_records_dismiss(struct gossip *gossip, const struct signed_record *recor
 {
     return settle(gossip, gossip_node_dismiss(gossip->node, record), GOSSIP_DATAGRAM_ACCEPTED);
 }
+
+struct gossip_signed host_record(const struct gossip *gossip, const uint8_t id[GOSSIP_ID_SIZE])
+{
+    const struct signed_record *record = records_find(&gossip->node->records, id);
+
+    if (record == nullptr)
+        return (struct gossip_signed){};
+    return (struct gossip_signed){record->type, record->id, record->bytes, record->size};
+}
+
+int host_take_record(struct gossip *gossip, struct gossip_signed record)
+{
+    return own_records_take(gossip, record.bytes, record.size);
+}
+
+int host_record_is_late(const struct gossip *gossip, const uint8_t *bytes, size_t size)
+{
+    return revocations_would_be_late(gossip->node, bytes, size);
+}
+
+size_t host_alarm_count(const struct gossip *gossip)
+{
+    return gossip->node->revocations.alarms;
+}

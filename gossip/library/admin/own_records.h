@@ -4,7 +4,9 @@
 #ifndef GOSSIP_OWN_RECORDS_H
 #define GOSSIP_OWN_RECORDS_H
 
-#include "gossip/state/state.h"
+#include "gossip/gossip.h"
+
+struct signed_record;
 
 /* Give the node a signed record, and the renewal and secret of a cluster's key if it has any. They
  * are saved by the next run. EXISTS (the node has the record), FORGED, LIMIT, and the errors of a
@@ -19,5 +21,17 @@ int own_records_note_revocation(struct gossip *gossip, const uint8_t id[GOSSIP_I
 
 /* Ends an alarm at this node. The next run saves that. NOMEM. */
 int own_records_dismiss(struct gossip *gossip, const struct signed_record *record);
+
+/* The signed record whose id begins with these bytes; its size is 0 if the node has none. */
+struct gossip_signed host_record(const struct gossip *gossip, const uint8_t id[GOSSIP_ID_SIZE]);
+
+/* Gives the node a signed record, which the next run saves. EXISTS, FORGED, LIMIT, NOMEM. */
+int host_take_record(struct gossip *gossip, struct gossip_signed record);
+
+/* Whether a revoked key has signed a record that is new here: 1 or 0. NOMEM. */
+int host_record_is_late(const struct gossip *gossip, const uint8_t *bytes, size_t size);
+
+/* How many records gossip_alarm_get() shows. */
+size_t host_alarm_count(const struct gossip *gossip);
 
 #endif

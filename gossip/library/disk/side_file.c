@@ -4,7 +4,6 @@
 
 #include "gossip/base/least.h"
 #include "gossip/library/handle.h"
-#include "gossip/library/host.h"
 #include "gossip/publish/epoch.h"
 
 constexpr int TWIN_RETRY_MS = 60000;

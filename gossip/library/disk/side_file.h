@@ -27,4 +27,7 @@ struct own_twin {
  * epoch at most, so it gives only a notice. */
 void side_file_write_twin(struct gossip *gossip, bool is_saved);
 
+/* Whether the node expects to be restored, and needs a twin that it cannot write. */
+bool side_file_lacks_twin(const struct gossip *gossip);
+
 #endif

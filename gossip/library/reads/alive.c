@@ -5,8 +5,8 @@
 
 #include "gossip/base/array.h"
 #include "gossip/base/least.h"
+#include "gossip/library/admin/health.h"
 #include "gossip/library/handle.h"
-#include "gossip/library/host.h"
 #include "gossip/members/holdings.h"
 #include "gossip/members/presence.h"
 

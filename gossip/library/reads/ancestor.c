@@ -1,5 +1,4 @@
-/* The common ancestor of a key's values. */
-#include "gossip/library/host.h"
+#include "gossip/library/reads/ancestor.h"
 
 #include <stdlib.h>
 #include <string.h>

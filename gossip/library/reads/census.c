@@ -5,7 +5,9 @@
 
 #include "gossip/base/array.h"
 #include "gossip/base/small_limits.h"
+#include "gossip/library/readable.h"
 #include "gossip/library/reads/reader.h"
+#include "gossip/library/reads/values.h"
 
 constexpr size_t KEYS_AT_ONCE = SHIPPED_OR_SMALL(256, 3);
 constexpr size_t EVENTS_AT_ONCE = SHIPPED_OR_SMALL(32, 2);

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "gossip/library/readable.h"
 #include "gossip/members/members.h"
 #include "gossip/state/outbox.h"
 

@@ -6,6 +6,7 @@
 #include "gossip/base/array.h"
 #include "gossip/base/least.h"
 #include "gossip/library/handle.h"
+#include "gossip/library/readable.h"
 #include "gossip/members/short_token.h"
 #include "gossip/state/outbox.h"
 #include "gossip/values.h"

@@ -7,7 +7,7 @@
 #ifndef GOSSIP_CURSOR_H
 #define GOSSIP_CURSOR_H
 
-#include "gossip/library/host.h"
+#include "gossip/library/reads/reader_steps.h"
 
 /* All zero: the reader has passed nothing. */
 struct cursor {
@@ -70,5 +70,8 @@ char *cursor_write_text(const struct cursor *cursor, const struct gossip *gossip
 
 /* Returns the cursor, the caller's to free; NULL without memory. */
 char *cursor_to_text(const struct cursor *cursor, const struct gossip *gossip);
+
+/* The same for all that the node holds. IO, DAMAGED, NOMEM. */
+int host_cursor_now(struct gossip *gossip, char **ret_cursor);
 
 #endif

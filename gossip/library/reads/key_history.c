@@ -1,7 +1,7 @@
-/*
- * The history of one key. The index lists its events by author, so this merges those lists by the
- * order of delivery, and holds only one event of each author.
- */
+#include "gossip/library/reads/key_history.h"
+
+#include "gossip/library/readable.h"
+#include "gossip/library/reads/values.h"
 #include "gossip/values.h"
 
 #include <stdlib.h>

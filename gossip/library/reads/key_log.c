@@ -11,6 +11,7 @@
 #include "gossip/base/array.h"
 #include "gossip/base/least.h"
 #include "gossip/library/handle.h"
+#include "gossip/library/readable.h"
 #include "gossip/values/key_index.h"
 
 /* So many items of the index take about as long as one event of the log. */

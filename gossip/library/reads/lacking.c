@@ -1,8 +1,11 @@
-/* What a program may do at a node that lacks values. sync/progress/readiness.h has the rule. */
+#include "gossip/library/reads/lacking.h"
+
 #include "gossip/base/least.h"
+#include "gossip/library/admin/health.h"
 #include "gossip/library/handle.h"
-#include "gossip/library/host.h"
+#include "gossip/library/readable.h"
 #include "gossip/sync/progress/readiness.h"
+#include "gossip/sync/recovery/gap.h"
 
 int host_admit(struct gossip *gossip, enum gossip_use use)
 {
@@ -43,9 +46,12 @@ bool host_has_never_had_values(const struct gossip *gossip)
 uint64_t host_values_patience_ms(struct gossip *gossip, uint64_t waited_ms)
 {
     struct inflow *inflow = &gossip->inflow;
-    uint64_t progress = gossip->past.delivered + gossip->saved.delivered - gossip->past.published -
-                        gossip->saved.published + host_transfer(gossip).bytes;
+    uint64_t progress;
+    uint64_t values;
 
+    gap_progress(gossip->node, &values, &progress);
+    progress += gossip->past.delivered + gossip->saved.delivered - gossip->past.published -
+                gossip->saved.published;
     if (progress != inflow->progress)
         *inflow = (struct inflow){progress, handle_now_ms(gossip)};
     return STALL_MS - least(least(waited_ms, handle_now_ms(gossip) - inflow->moved_ms), STALL_MS);

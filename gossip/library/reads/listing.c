@@ -11,6 +11,7 @@
 #include "gossip/base/small_limits.h"
 #include "gossip/library/reads/census.h"
 #include "gossip/library/reads/reader.h"
+#include "gossip/library/reads/values.h"
 
 constexpr size_t LOOK_AT_ONCE = SHIPPED_OR_SMALL(256, 3);
 

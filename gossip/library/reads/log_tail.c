@@ -23,6 +23,7 @@
 #include "gossip/clocks/hlc.h"
 #include "gossip/history/rewind.h"
 #include "gossip/library/handle.h"
+#include "gossip/library/readable.h"
 
 /* The last event of an author that has not been shown. */
 struct tail {

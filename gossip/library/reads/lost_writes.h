@@ -5,7 +5,7 @@
 #ifndef GOSSIP_LOST_WRITES_H
 #define GOSSIP_LOST_WRITES_H
 
-#include "gossip/library/host.h"
+#include "gossip/library/reads/reader_steps.h"
 
 /* The events that a reader had read before they were cut off. All zero: none. */
 struct read_originals {

@@ -5,7 +5,7 @@
 #ifndef GOSSIP_PREFIX_SEEK_H
 #define GOSSIP_PREFIX_SEEK_H
 
-#include "gossip/library/host.h"
+#include "gossip/library/reads/reader_steps.h"
 
 enum prefix_seek_stage {
     SEEK_NONE,

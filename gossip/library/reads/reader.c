@@ -6,9 +6,12 @@
 
 #include "gossip/base/hex.h"
 #include "gossip/library/indexing.h"
+#include "gossip/library/readable.h"
+#include "gossip/library/reads/lacking.h"
 #include "gossip/members/members.h"
 #include "gossip/members/short_token.h"
 #include "gossip/members/standing.h"
+#include "gossip/reader.h"
 #include "gossip/state/outbox.h"
 #include "gossip/values/key_index.h"
 #include "gossip/values/siblings.h"
@@ -572,4 +575,34 @@ int gossip_has(struct gossip *gossip, const char *text)
         result = token_is_covered(gossip, &token);
     token_clear(&token);
     return result;
+}
+
+const struct event_notes *host_reader_notes(const struct gossip_reader *reader)
+{
+    return &reader->notes;
+}
+
+int host_reader_pass_until(struct gossip_reader *reader, uint64_t delivery)
+{
+    return cursor_pass_until(&reader->cursor, reader->gossip, delivery);
+}
+
+int host_reader_pass_floor(struct gossip_reader *reader, misfit_report *report, void *context)
+{
+    return cursor_pass_floor(&reader->cursor, reader->gossip, report, context);
+}
+
+char *host_reader_cursor(const struct gossip_reader *reader)
+{
+    return cursor_to_text(&reader->cursor, reader->gossip);
+}
+
+uint64_t host_reader_unread(const struct gossip_reader *reader)
+{
+    return reader->after + 1;
+}
+
+uint64_t host_first_unread(const struct gossip *gossip)
+{
+    return readers_first_unread(gossip);
 }

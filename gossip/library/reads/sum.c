@@ -1,6 +1,5 @@
-/*
- * Reads a counter: the sum of its authors' totals (values/counter.h).
- */
+#include "gossip/library/reads/sum.h"
+
 #include "gossip/values.h"
 
 #include <stdckdint.h>

@@ -4,8 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/library/readable.h"
 #include "gossip/library/reads/reader.h"
 #include "gossip/library/reads/undo_forks.h"
+#include "gossip/library/reads/values.h"
 #include "gossip/sync/fetch/audit.h"
 #include "gossip/values/counter.h"
 #include "gossip/values/key_index.h"

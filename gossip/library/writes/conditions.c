@@ -6,8 +6,10 @@
 #include "gossip/base/crypto.h"
 #include "gossip/base/least.h"
 #include "gossip/history/once.h"
+#include "gossip/library/admin/health.h"
 #include "gossip/library/handle.h"
-#include "gossip/library/host.h"
+#include "gossip/library/readable.h"
+#include "gossip/library/reads/lacking.h"
 #include "gossip/sync/progress/readiness.h"
 
 static bool acts_on_values(const struct publication *publication)

@@ -31,4 +31,7 @@ void conditions_sort(struct gossip *gossip);
 /* When to call that at the latest; UINT64_MAX: there is no need. */
 uint64_t conditions_deadline_ms(const struct gossip *gossip);
 
+/* Like gossip_withdraw(), for count publications from ticket on. */
+bool conditions_withdraw(struct gossip *gossip, uint64_t ticket, size_t count);
+
 #endif

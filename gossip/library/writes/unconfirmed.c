@@ -2,8 +2,8 @@
 
 #include <stdlib.h>
 
+#include "gossip/library/admin/membership.h"
 #include "gossip/library/handle.h"
-#include "gossip/library/host.h"
 
 /* The limit for each share (the program, or one socket). It bounds the work, since each run looks
  * at all that wait. */

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "cmd/lab/base/allocate.h"
-#include "gossip/library/host.h"
+#include "gossip/library/admin/membership.h"
 #include "gossip/membership.h"
 #include "gossip/node.h"
 

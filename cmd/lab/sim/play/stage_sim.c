@@ -16,7 +16,9 @@
 #include "cmd/lab/sim/world/world.h"
 #include "cmd/server/node/health/subject.h"
 #include "gossip/base/splitmix.h"
-#include "gossip/library/host.h"
+#include "gossip/library/admin/member_status.h"
+#include "gossip/library/admin/membership.h"
+#include "gossip/library/read.h"
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
 
@@ -558,7 +560,7 @@ static bool sim_read_members(struct stage *stage, unsigned node)
     known->alive = known->heard = (struct node_set){};
     for (size_t i = 0; host_peer(subject.gossip, i, &peer) == GOSSIP_OK; i++) {
         unsigned number = world_find_key(sim->world, peer.key);
-        enum reach reach = subject_reach(&subject, i, &peer);
+        enum reach reach = member_status(subject.gossip, i).reach;
 
         if (memcmp(peer.key, gossip_identity_key(world_identity(sim->world, number)),
                    GOSSIP_KEY_SIZE) != 0)

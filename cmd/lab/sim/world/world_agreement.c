@@ -1,9 +1,8 @@
 /* Whether the nodes of a world agree. */
 #include "cmd/lab/sim/world/world_state.h"
+#include "gossip/library/read.h"
 
 #include <string.h>
-
-#include "gossip/library/host.h"
 
 /* Whether all agree is asked after every step. A node that did not agree is asked first the next
  * time: mostly it still does not. */

@@ -1,10 +1,9 @@
 /* The keys that programs use, and a read of one while its node waits for the disk. */
 #include "cmd/lab/sim/world/world_state.h"
+#include "gossip/library/readable.h"
 
 #include <stdio.h>
 #include <string.h>
-
-#include "gossip/library/host.h"
 
 const char *world_key(unsigned number, char ret_key[GOSSIP_VALUE_KEY_MAX + 1])
 {

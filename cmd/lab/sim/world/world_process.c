@@ -11,6 +11,7 @@
 #include "gossip/base/least.h"
 #include "gossip/format/datagram.h"
 #include "gossip/library/lifecycle.h"
+#include "gossip/library/reads/lacking.h"
 #include "gossip/library/service.h"
 #include "store/sqlite/sqlite.h"
 

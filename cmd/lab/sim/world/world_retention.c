@@ -3,7 +3,8 @@
 
 #include <inttypes.h>
 
-#include "gossip/library/host.h"
+#include "gossip/library/admin/membership.h"
+#include "gossip/library/read.h"
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
 

@@ -13,7 +13,9 @@
 #include "cmd/server/node/options.h"
 #include "cmd/server/node/pruner.h"
 #include "cmd/server/node/troubles.h"
-#include "gossip/library/host.h"
+#include "gossip/library/admin/member_expiry.h"
+#include "gossip/library/admin/ways.h"
+#include "gossip/library/reads/reader_steps.h"
 #include "store/directory.h"
 
 struct world_server {

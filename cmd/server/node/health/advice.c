@@ -4,7 +4,9 @@
 #include <string.h>
 
 #include "gossip/base/explanation.h"
-#include "gossip/library/host.h"
+#include "gossip/library/admin/evict.h"
+#include "gossip/library/node_status.h"
+#include "gossip/library/read.h"
 #include "transport/address.h"
 
 constexpr int KEY_BYTES = 8;
@@ -32,6 +34,10 @@ static void add_argument(const struct subject *subject, const struct gossip_peer
 static void add_removal(const struct subject *subject, const struct gossip_peer *peer,
                         struct text *text)
 {
+    if (node_status(subject->gossip).is_minority) {
+        text_add(text, "remove it at a node that hears most members");
+        return;
+    }
     if (!subject_holds_cluster_key(subject) &&
         remove_check(subject->gossip, peer->key, nullptr) != GOSSIP_OK) {
         text_add(text, "remove it at the node that holds cluster.key");

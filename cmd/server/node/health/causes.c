@@ -12,7 +12,11 @@
 #include "cmd/server/node/health/members.h"
 #include "cmd/server/node/health/revocations.h"
 #include "gossip/base/least.h"
-#include "gossip/library/host.h"
+#include "gossip/library/admin/health.h"
+#include "gossip/library/admin/member_status.h"
+#include "gossip/library/lifecycle.h"
+#include "gossip/library/node_status.h"
+#include "gossip/library/read.h"
 #include "transport/address.h"
 
 constexpr int AUTHORS_WARNED = 8000;
@@ -46,12 +50,12 @@ static size_t find_member(const struct subject *subject, members_test *test)
 
 static bool greets_in_vain(const struct subject *subject, size_t index)
 {
-    return host_symptoms(subject->gossip, index).greets_from != nullptr;
+    return member_status(subject->gossip, index).greets_from != nullptr;
 }
 
 static bool has_stopped(const struct subject *subject, size_t index)
 {
-    return members_is_unheard(subject, index) && host_has_stopped(subject->gossip, index);
+    return members_is_unheard(subject, index) && member_status(subject->gossip, index).has_stopped;
 }
 
 /* ---- Warnings. ---- */
@@ -60,7 +64,7 @@ const char *cause_of_lost_directory(const struct subject *subject, struct tellin
 {
     if (host_store_files(subject->gossip, false) != STORE_FILES_MOVED)
         return nullptr;
-    if (host_keeps_no_writes(subject->gossip)) {
+    if (node_status(subject->gossip).keeps_no_writes) {
         text_add(&telling->cause, UNKEPT ", so it takes none");
         return UNKEPT_REMEDY;
     }
@@ -72,7 +76,7 @@ const char *cause_of_lost_directory(const struct subject *subject, struct tellin
 
 const char *cause_of_hidden_writes(const struct subject *subject, struct telling *telling)
 {
-    size_t count = host_count_hidden_writes(subject->gossip);
+    size_t count = node_status(subject->gossip).hidden_writes;
 
     if (count == 0)
         return nullptr;
@@ -96,7 +100,7 @@ static struct units_text write_skew(uint64_t ms)
 
 const char *cause_of_clocks(const struct subject *subject, struct telling *telling)
 {
-    struct host_clocks clocks = host_clocks(subject->gossip);
+    struct status_clocks clocks = node_status(subject->gossip).clocks;
     bool is_ahead = clocks.ahead_ms > 0;
     struct units_text far = write_skew((uint64_t)(is_ahead ? clocks.ahead_ms : -clocks.ahead_ms));
 
@@ -123,8 +127,9 @@ const char *cause_of_clocks(const struct subject *subject, struct telling *telli
 
 const char *cause_of_callers(const struct subject *subject, struct telling *telling)
 {
-    struct gossip_address addresses[HOST_CALLERS_MAX];
-    size_t count = host_foreign_callers(subject->gossip, addresses);
+    struct node_status status = node_status(subject->gossip);
+    const struct gossip_address *addresses = status.callers;
+    size_t count = status.caller_count;
     char address[GOSSIP_ADDRESS_TEXT_MAX];
 
     if (count == 0)
@@ -168,7 +173,8 @@ const char *cause_of_revocations(const struct subject *subject, struct telling *
 
 const char *cause_of_holding_back(const struct subject *subject, struct telling *telling)
 {
-    const char *name = host_find_above_budget(subject->gossip, true);
+    struct node_status status = node_status(subject->gossip);
+    const char *name = status.overrun;
 
     if (name) {
         text_print(&telling->cause,
@@ -178,7 +184,7 @@ const char *cause_of_holding_back(const struct subject *subject, struct telling 
         return "write less there, or set the same --budget at all nodes; only --keep or "
                "--store-max bounds this node's disk";
     }
-    name = host_find_above_budget(subject->gossip, false);
+    name = status.held_back;
     if (!name)
         return nullptr;
     text_print(&telling->cause,
@@ -188,11 +194,12 @@ const char *cause_of_holding_back(const struct subject *subject, struct telling 
 
 const char *cause_of_budget(const struct subject *subject, struct telling *telling)
 {
-    const char *name = host_find_outrun(subject->gossip);
+    struct node_status status = node_status(subject->gossip);
+    const char *name = status.outrun;
 
-    if (!host_outruns_budget(subject->gossip))
+    if (!status.outruns_budget)
         return nullptr;
-    if (host_outruns_epochs(subject->gossip)) {
+    if (status.outruns_epochs) {
         text_add(&telling->cause,
                  "this node opens more epochs a day than the budget allows, so its peers "
                  "will fall behind");
@@ -213,7 +220,7 @@ const char *cause_of_budget(const struct subject *subject, struct telling *telli
 
 const char *cause_of_missing_twin(const struct subject *subject, struct telling *telling)
 {
-    if (!side_file_lacks_twin(subject->gossip))
+    if (!node_status(subject->gossip).lacks_twin)
         return nullptr;
     text_add(&telling->cause, NO_TWIN);
     return NO_TWIN_REMEDY;
@@ -232,9 +239,10 @@ const char *cause_of_watchers(const struct subject *subject, struct telling *tel
 const char *cause_of_epochs(const struct subject *subject, struct telling *telling)
 {
     size_t authors = gossip_clock(subject->gossip)->count;
-    size_t own = authors < EPOCHS_WARNED ? 0 : host_count_own_epochs(subject->gossip);
+    struct node_status status = node_status(subject->gossip);
+    size_t own = authors < EPOCHS_WARNED ? 0 : status.own_epochs;
 
-    if (own < OWN_EPOCHS_WARNED || !host_is_restorable(subject->gossip))
+    if (own < OWN_EPOCHS_WARNED || !status.is_restorable)
         return nullptr;
     text_print(
         &telling->cause,
@@ -258,7 +266,7 @@ const char *cause_of_authors(const struct subject *subject, struct telling *tell
 
 const char *cause_of_members(const struct subject *subject, struct telling *telling)
 {
-    size_t excess = host_count_excess_members(subject->gossip);
+    size_t excess = node_status(subject->gossip).excess_members;
 
     if (excess == 0)
         return nullptr;
@@ -278,7 +286,8 @@ static const char *tell_progress(const struct subject *subject, size_t member,
         return nullptr;
     telling->member = member;
     advice_add(subject, "{name}", member, &telling->cause);
-    text_print(&telling->cause, " is %s: ", state_words[health_state(subject, member)].word);
+    text_print(&telling->cause,
+               " is %s: ", state_words[member_status(subject->gossip, member).state].word);
     return health_explain(subject, member, &health, &telling->cause);
 }
 
@@ -309,7 +318,7 @@ const char *cause_of_any_progress(const struct subject *subject, struct telling 
 
 const char *cause_of_eviction(const struct subject *subject, struct telling *telling)
 {
-    if (!host_is_removed(subject->gossip))
+    if (!node_status(subject->gossip).is_removed)
         return nullptr;
     text_add(&telling->cause, "the cluster has removed this node");
     return "to return, stop this node, run `gossip invite` at a member that may admit others, "
@@ -319,7 +328,7 @@ const char *cause_of_eviction(const struct subject *subject, struct telling *tel
 const char *cause_of_running_twice(const struct subject *subject, struct telling *telling)
 {
     const struct gossip_address *cut_off =
-        host_symptoms(subject->gossip, telling->member).cut_off_at;
+        member_status(subject->gossip, telling->member).cut_off_at;
     char address[GOSSIP_ADDRESS_TEXT_MAX];
 
     if (!cut_off)
@@ -469,7 +478,7 @@ const char *cause_of_being_alone(const struct subject *subject, struct telling *
 /* Only peers can tell whether the clock was wrong before it was set back, or is wrong now. */
 const char *cause_of_stamps(const struct subject *subject, struct telling *telling)
 {
-    struct host_clocks clocks = host_clocks(subject->gossip);
+    struct status_clocks clocks = node_status(subject->gossip).clocks;
 
     if (clocks.differing > 0 && clocks.ahead_ms > 0 &&
         (clocks.outvoting > 0 || clocks.agreeing == 0))

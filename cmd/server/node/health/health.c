@@ -5,7 +5,9 @@
 #include "cmd/base/obstacle.h"
 #include "cmd/base/units.h"
 #include "gossip/base/version.h"
-#include "gossip/library/host.h"
+#include "gossip/library/admin/health.h"
+#include "gossip/library/node_status.h"
+#include "gossip/library/read.h"
 #include "transport/address.h"
 
 constexpr int UNHEARD_PERIODS = 10;
@@ -23,53 +25,16 @@ const struct state_word state_words[SHOWN_STATES] = {
 bool health_of(const struct subject *subject, size_t index, struct gossip_health *ret_health)
 {
     *ret_health = (struct gossip_health){.size = sizeof(*ret_health)};
-    return host_health(subject->gossip, index, ret_health) == GOSSIP_OK;
+    return health_judge(subject->gossip, index, ret_health) == GOSSIP_OK;
 }
 
 struct gossip_health health_of_self(const struct subject *subject)
 {
     struct gossip_health health;
 
+    health_pursue(subject->gossip);
     (void)health_of(subject, gossip_peer_count(subject->gossip), &health);
     return health;
-}
-
-enum shown_state health_state(const struct subject *subject, size_t index)
-{
-    struct gossip_member member;
-    struct gossip_health health;
-
-    if (!subject_member(subject, index, &member))
-        return SHOWN_UNKNOWN;
-    if (member.state == GOSSIP_MEMBER_LEFT)
-        return SHOWN_LEFT;
-    if (member.state == GOSSIP_MEMBER_EVICTED) {
-        if (gossip_standing(subject->gossip, member.key) == GOSSIP_STANDING_ORPHANED)
-            return SHOWN_ORPHANED;
-        if (subject_is_replaced(subject, member.key))
-            return SHOWN_REPLACED;
-        return subject_is_removed(subject, &member) ? SHOWN_REMOVED : SHOWN_EVICTED;
-    }
-    if (!subject->transport || !health_of(subject, index, &health))
-        return member.is_self ? SHOWN_SELF : SHOWN_UNKNOWN;
-    switch (health.progress) {
-    case GOSSIP_PROGRESS_BEHIND:
-        return SHOWN_BEHIND;
-    case GOSSIP_PROGRESS_BUDGET:
-        return SHOWN_THROTTLED;
-    case GOSSIP_PROGRESS_STUCK:
-        return SHOWN_STUCK;
-    case GOSSIP_PROGRESS_TOO_OLD:
-        return SHOWN_TOO_OLD;
-    case GOSSIP_PROGRESS_UNHEARD:
-        return member.is_self ? SHOWN_SELF : SHOWN_UNHEARD;
-    case GOSSIP_PROGRESS_CAUGHT_UP:
-    case GOSSIP_PROGRESS_FOLLOWING:
-        break;
-    }
-    if (member.is_self)
-        return SHOWN_SELF;
-    return gossip_peer_is_indirect(subject->gossip, index) ? SHOWN_INDIRECT : SHOWN_ALIVE;
 }
 
 bool health_is_warning(const struct subject *subject, size_t index,
@@ -108,10 +73,10 @@ const char *health_explain_obstacle(const struct subject *subject,
 static const char *explain_unheard(const struct subject *subject, size_t index,
                                    const struct gossip_health *health, struct text *text)
 {
-    const struct gossip_address *greeter = host_symptoms(subject->gossip, index).greets_from;
-    bool has_stopped = host_has_stopped(subject->gossip, index);
+    struct member_status status = member_status(subject->gossip, index);
+    const struct gossip_address *greeter = status.greets_from;
+    struct node_status node;
     char address[GOSSIP_ADDRESS_TEXT_MAX];
-    struct gossip_peer peer = {};
     const char *step;
 
     if (greeter && address_is_stream(greeter)) {
@@ -129,11 +94,18 @@ static const char *explain_unheard(const struct subject *subject, size_t index,
                       "{name}";
     }
     text_print(text, "no node has heard it for %s%s", units_write_roughly(health->for_ms).text,
-               has_stopped ? ", since it stopped" : "");
-    if (has_stopped)
+               status.has_stopped ? ", since it stopped" : "");
+    if (status.has_stopped)
         return "start it; if it is gone, {remove}";
-    (void)host_peer(subject->gossip, index, &peer);
-    step = health_explain_obstacle(subject, &peer.address, 1, text);
+    step = health_explain_obstacle(subject, &status.peer.address, 1, text);
+    node = node_status(subject->gossip);
+    if (!step && node.is_minority) {
+        text_print(
+            text,
+            ", but %zu of %zu members do not answer, so this node may be the one that is cut off",
+            node.unheard, node.members);
+        return "check this machine's network and firewall; if the others are off, start them";
+    }
     return step
                ? step
                : "start it or mend the network; if it has a new address, name that with --join, or "

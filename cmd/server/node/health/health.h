@@ -7,29 +7,10 @@
 #include "cmd/base/colour.h"
 #include "cmd/base/text.h"
 #include "cmd/server/node/health/subject.h"
+#include "gossip/library/admin/member_status.h"
 #include "gossip/membership.h"
 
 constexpr int PROGRESSES = GOSSIP_PROGRESS_UNHEARD + 1;
-
-/* What people read of a member, in every verb and on the live page: docs/how-to/live.md. JSON and
- * metrics have their own words. */
-enum shown_state {
-    SHOWN_ALIVE,
-    SHOWN_INDIRECT,
-    SHOWN_BEHIND,
-    SHOWN_THROTTLED,
-    SHOWN_STUCK,
-    SHOWN_TOO_OLD,
-    SHOWN_UNHEARD,
-    SHOWN_UNKNOWN,
-    SHOWN_SELF, /* From here on it is no peer that takes part. */
-    SHOWN_LEFT,
-    SHOWN_REMOVED,
-    SHOWN_EVICTED,
-    SHOWN_ORPHANED,
-    SHOWN_REPLACED,
-    SHOWN_STATES,
-};
 
 struct state_word {
     const char *word;
@@ -38,15 +19,14 @@ struct state_word {
 
 extern const struct state_word state_words[SHOWN_STATES];
 
-enum shown_state health_state(const struct subject *subject, size_t index);
-
 /* If this machine itself keeps datagrams from these addresses, adds that cause to ret_text, and
  * returns the step. Otherwise NULL. */
 const char *health_explain_obstacle(const struct subject *subject,
                                     const struct gossip_address *addresses, size_t count,
                                     struct text *ret_text);
 
-/* False if the member takes no part. health_of_self() leaves all zero after a failure. */
+/* False if the member takes no part. health_of_self() leaves all zero after a failure, and first
+ * calls health_pursue(). */
 bool health_of(const struct subject *subject, size_t index, struct gossip_health *ret_health);
 struct gossip_health health_of_self(const struct subject *subject);
 

@@ -6,7 +6,9 @@
 #include "gossip/base/hex.h"
 #include "gossip/base/version.h"
 #include "gossip/format/certificate.h"
-#include "gossip/library/host.h"
+#include "gossip/library/admin/member_status.h"
+#include "gossip/library/admin/membership.h"
+#include "gossip/library/read.h"
 
 constexpr int DIGITS_LEAST = 8;
 /* Bytes of a key to show if several members have one name. The log shows as many. */
@@ -77,7 +79,8 @@ static void explain_several(const struct subject *subject, const char *text, mem
         text_add(ret_explanation, separator);
         text_add_hex(ret_explanation, member.key, shown);
         text_print(ret_explanation, " (%s)",
-                   i == 0 ? "this node" : state_words[health_state(subject, i - 1)].word);
+                   i == 0 ? "this node"
+                          : state_words[member_status(subject->gossip, i - 1).state].word);
         separator = ", ";
     }
 }
@@ -172,11 +175,9 @@ static bool takes_part(const struct subject *subject, size_t index,
 
 bool members_is_unheard(const struct subject *subject, size_t index)
 {
-    struct gossip_member member;
-    struct gossip_peer peer;
+    struct member_status status = member_status(subject->gossip, index);
 
-    return takes_part(subject, index, &member) &&
-           host_peer(subject->gossip, index, &peer) == GOSSIP_OK && peer.state != GOSSIP_PEER_ALIVE;
+    return status.takes_part && !status.member.is_self && status.reach != REACH_ALIVE;
 }
 
 bool members_is_out_of_reach(const struct subject *subject, size_t index)

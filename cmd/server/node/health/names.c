@@ -7,7 +7,7 @@
 
 #include "gossip/base/hex.h"
 #include "gossip/clocks/author_name.h"
-#include "gossip/library/host.h"
+#include "gossip/library/admin/membership.h"
 
 /* Epoch and id in hex. Somebody can copy another author's epoch, but then the ids differ. */
 constexpr int DIGITS_SIZE = 2 * (GOSSIP_EPOCH_SIZE + GOSSIP_ID_SIZE);

@@ -8,7 +8,11 @@
 #include "cmd/server/node/health/members.h"
 #include "cmd/server/node/health/shortage.h"
 #include "gossip/format/identity.h"
-#include "gossip/library/host.h"
+#include "gossip/library/admin/member_status.h"
+#include "gossip/library/admin/own_records.h"
+#include "gossip/library/node_status.h"
+#include "gossip/library/read.h"
+#include "gossip/library/writes/queue.h"
 
 /* ---- The conditions of problems. ---- */
 
@@ -115,25 +119,26 @@ static bool lacks_values(const struct facts *facts)
 
 static bool runs_twice(const struct subject *subject, size_t index)
 {
-    return host_symptoms(subject->gossip, index).cut_off_at != nullptr;
+    return member_status(subject->gossip, index).cut_off_at != nullptr;
 }
 
 static bool is_too_old(const struct subject *subject, size_t index)
 {
-    return health_state(subject, index) == SHOWN_TOO_OLD &&
+    return member_status(subject->gossip, index).state == SHOWN_TOO_OLD &&
            index < gossip_peer_count(subject->gossip);
 }
 
 static bool is_stuck(const struct subject *subject, size_t index)
 {
-    return health_state(subject, index) == SHOWN_STUCK;
+    return member_status(subject->gossip, index).state == SHOWN_STUCK;
 }
 
 static bool is_unheard(const struct subject *subject, size_t index)
 {
     struct gossip_health health;
 
-    return subject->unheard_ms != 0 && health_state(subject, index) == SHOWN_UNHEARD &&
+    return subject->unheard_ms != 0 &&
+           member_status(subject->gossip, index).state == SHOWN_UNHEARD &&
            health_of(subject, index, &health) && health_is_warning(subject, index, &health) &&
            health.for_ms >= subject->unheard_ms;
 }
@@ -373,7 +378,7 @@ bool problems_is_ready(const struct subject *subject, struct text *ret_reason)
         problem_text(&public, PROBLEM_LEFT, true, ret_reason);
     else if (host_is_leaving(subject->gossip))
         problem_text(&public, PROBLEM_LEAVING, true, ret_reason);
-    else if (stats.read_only || host_keeps_no_writes(subject->gossip))
+    else if (stats.read_only || node_status(subject->gossip).keeps_no_writes)
         problem_text(&public, PROBLEM_READ_ONLY, true, ret_reason);
     else if (subject_is_out(subject, gossip_identity_key(subject->identity)))
         problem_text(&public, PROBLEM_EVICTED, true, ret_reason);

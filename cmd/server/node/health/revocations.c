@@ -10,7 +10,7 @@
 #include "cmd/server/node/health/members.h"
 #include "gossip/format/eviction.h"
 #include "gossip/format/renewal.h"
-#include "gossip/library/host.h"
+#include "gossip/library/admin/own_records.h"
 
 constexpr int KEY_SHOWN = 8;
 constexpr int ALARMS_SHOWN = 5;

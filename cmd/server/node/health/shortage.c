@@ -8,7 +8,10 @@
 #include "cmd/server/node/health/health.h"
 #include "cmd/server/node/health/members.h"
 #include "gossip/base/least.h"
-#include "gossip/library/host.h"
+#include "gossip/library/admin/health.h"
+#include "gossip/library/disk/room_status.h"
+#include "gossip/library/lifecycle.h"
+#include "gossip/library/node_status.h"
 #include "store/base/files.h"
 
 constexpr int MIB = 1 << 20;
@@ -61,7 +64,7 @@ static bool is_held_by_member(const struct subject *subject)
     for (size_t i = 0; subject_member(subject, i, &member); i++) {
         struct gossip_health health = {.size = sizeof(health)};
 
-        if (member.hold == GOSSIP_HOLD_NONE || host_health(subject->gossip, i, &health) < 0)
+        if (member.hold == GOSSIP_HOLD_NONE || health_judge(subject->gossip, i, &health) < 0)
             continue;
         if (member.hold == GOSSIP_HOLD_OLD || health.progress >= GOSSIP_PROGRESS_BEHIND)
             return true;
@@ -133,7 +136,7 @@ static struct shown_full explain_limit(const struct subject *subject,
             can_raise, "--store-max leaves no room beside values and other files",
             "move other files out of the node's directory, write smaller events, or ", "");
     /* Deletes at other nodes come after the puts that do not fit here. */
-    if (!more.is_over && host_health(subject->gossip, own, &health) == GOSSIP_OK &&
+    if (!more.is_over && health_judge(subject->gossip, own, &health) == GOSSIP_OK &&
         health.progress != GOSSIP_PROGRESS_CAUGHT_UP && health.progress != GOSSIP_PROGRESS_UNHEARD)
         return SHOWN_AT_LIMIT(
             can_raise, "the store is at --store-max, values fill it, and more events wait", "",
@@ -152,7 +155,7 @@ struct shown_full shortage_explain(const struct subject *subject)
         room = (struct gossip_room){};
     if (host_store_files(subject->gossip, false) == STORE_FILES_STRANDED)
         return SHOWN_FULL(STRANDED, STRANDED_REMEDY);
-    if (host_keeps_no_writes(subject->gossip))
+    if (node_status(subject->gossip).keeps_no_writes)
         return SHOWN_FULL(UNKEPT, UNKEPT_REMEDY);
     if (!room.is_full && strstr(host_store_explanation(subject->gossip), FILE_NO_DESCRIPTOR))
         return SHOWN_FULL(FILE_NO_DESCRIPTOR, NO_DESCRIPTOR_REMEDY);
@@ -205,7 +208,7 @@ static struct held count_held(const struct subject *subject)
         if (member.is_self || member.state != GOSSIP_MEMBER_ACTIVE)
             continue;
         /* After a failed save the node has forgotten what its members have. */
-        if (member.hold == GOSSIP_HOLD_UNKNOWN && host_health(subject->gossip, i, &health) >= 0 &&
+        if (member.hold == GOSSIP_HOLD_UNKNOWN && health_judge(subject->gossip, i, &health) >= 0 &&
             health.progress < GOSSIP_PROGRESS_BEHIND)
             lacks = 0;
         held.lacked = most(held.lacked, member.hold == GOSSIP_HOLD_NONE ? 0 : lacks);

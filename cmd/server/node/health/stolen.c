@@ -7,7 +7,8 @@
 #include "cmd/server/node/health/advice.h"
 #include "cmd/server/node/health/members.h"
 #include "gossip/base/least.h"
-#include "gossip/library/host.h"
+#include "gossip/library/reads/values.h"
+#include "gossip/values.h"
 
 /* The node does nothing else meanwhile, and a thief can write any number of events. */
 constexpr int READ_MAX = 16384;

@@ -7,7 +7,11 @@
 
 #include "cmd/base/full_disk.h"
 #include "cmd/server/node/health/health.h"
-#include "gossip/library/host.h"
+#include "gossip/library/admin/member_lag.h"
+#include "gossip/library/admin/membership.h"
+#include "gossip/library/read.h"
+#include "gossip/library/readable.h"
+#include "gossip/state/activity.h"
 #include "store/base/files.h"
 #include "store/base/node_files.h"
 
@@ -97,67 +101,31 @@ static bool has_key_left(const struct subject *subject, const uint8_t key[GOSSIP
            memcmp(gossip_identity_key(subject->identity), key, GOSSIP_KEY_SIZE) == 0;
 }
 
-enum reach subject_reach(const struct subject *subject, size_t index,
-                         const struct gossip_peer *peer)
-{
-    if (has_left(subject, index))
-        return REACH_LEFT;
-    if (peer->state == GOSSIP_PEER_ALIVE)
-        return REACH_ALIVE;
-    if (gossip_peer_is_indirect(subject->gossip, index))
-        return REACH_INDIRECT;
-    return peer->state == GOSSIP_PEER_SILENT ? REACH_SILENT : REACH_UNREACHED;
-}
-
 size_t subject_count_folded(const struct subject *subject, size_t room)
 {
     size_t count = 0;
 
     for (size_t i = 0; subject->folding != FOLD_NONE && i < gossip_peer_count(subject->gossip); i++)
-        count += host_is_former(subject->gossip, i);
+        count += member_status(subject->gossip, i).is_former;
     return count > room || subject->folding == FOLD_ALL ? count : 0;
-}
-
-static bool has_lost_events(const struct subject *subject, const uint8_t key[GOSSIP_KEY_SIZE])
-{
-    struct gossip_author author;
-
-    for (uint32_t i = 0; gossip_author(subject->gossip, i, &author) == GOSSIP_OK; i++)
-        if (author.contested > 0 && !author.is_forked &&
-            memcmp(author.key, key, GOSSIP_KEY_SIZE) == 0)
-            return true;
-    return false;
-}
-
-bool subject_is_replaced(const struct subject *subject, const uint8_t key[GOSSIP_KEY_SIZE])
-{
-    return gossip_standing(subject->gossip, key) == GOSSIP_STANDING_EVICTED &&
-           !evict_is_only_removed(subject->gossip, key) &&
-           host_has_successor(subject->gossip, key) && !has_lost_events(subject, key);
-}
-
-bool subject_is_former(const struct subject *subject, size_t index, const struct gossip_peer *peer)
-{
-    return subject_is_out(subject, peer->key) || has_left(subject, index);
 }
 
 struct peer_counts subject_count_peers(const struct subject *subject)
 {
     struct peer_counts counts = {};
-    struct gossip_peer peer;
 
-    for (size_t i = 0; host_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++) {
-        enum reach reach = subject_reach(subject, i, &peer);
+    for (size_t i = 0; i < gossip_peer_count(subject->gossip); i++) {
+        struct member_status status = member_status(subject->gossip, i);
 
-        if (subject_is_out(subject, peer.key)) {
+        if (status.is_out) {
             counts.out++;
             continue;
         }
-        counts.by_reach[reach]++;
-        counts.known += reach != REACH_LEFT;
-        counts.in_step += reach != REACH_LEFT && peer.in_step;
-        counts.alive_in_step += reach == REACH_ALIVE && peer.in_step;
-        counts.still_in_step += reach == REACH_ALIVE && peer.still_in_step;
+        counts.by_reach[status.reach]++;
+        counts.known += status.reach != REACH_LEFT;
+        counts.in_step += status.reach != REACH_LEFT && status.peer.in_step;
+        counts.alive_in_step += status.reach == REACH_ALIVE && status.peer.in_step;
+        counts.still_in_step += status.reach == REACH_ALIVE && status.peer.still_in_step;
     }
     return counts;
 }
@@ -306,32 +274,24 @@ const char *const push_limit_words[] = {[PUSH_TO_ALL] = "none",
 
 int subject_peer(const struct subject *subject, size_t index, struct shown_peer *ret_peer)
 {
-    struct shown_peer shown = {.member.size = sizeof(shown.member), .lacks = UINT64_MAX};
-    const struct gossip_member *member = &shown.member;
-    struct gossip_health health;
-    int result = host_peer(subject->gossip, index, &shown.peer);
+    struct shown_peer shown = {.status = member_status(subject->gossip, index)};
+    const struct gossip_member *member = &shown.status.member;
+    struct member_lag lag = {.since_ms = UINT64_MAX};
+    int error = check_readable(subject->gossip);
 
-    if (result >= 0)
-        result = host_member(subject->gossip, index, &shown.member);
-    if (result >= 0 && member->state == GOSSIP_MEMBER_ACTIVE && member->has) {
-        shown.lacks = member->lacks;
-        if (member->lacks > 0)
-            result = host_member_lacks_since(subject->gossip, index, &shown.lacks_since_ms);
-    }
-    if (result < 0)
-        return result;
-    if (result == 0)
-        shown.lacks_since_ms = UINT64_MAX;
+    if (error >= 0 && shown.status.takes_part)
+        error = member_lag(subject->gossip, index, AGE_EXACT, &lag);
+    if (error < 0)
+        return error;
+    shown.lacks = lag.is_known ? lag.lacks : UINT64_MAX;
+    shown.lacks_since_ms = lag.since_ms;
     if (member->version != 0)
         snprintf(shown.version, sizeof(shown.version), "%u.%u.%u", (uint8_t)(member->version >> 16),
                  (uint8_t)(member->version >> 8), (uint8_t)member->version);
-    shown.reach = subject_reach(subject, index, &shown.peer);
     shown.standing = subject_standing(subject, member->key);
-    shown.is_removed = subject_is_removed(subject, member);
-    shown.round_trip_ms = gossip_peer_round_trip_ms(subject->gossip, index);
-    shown.has_stopped = host_has_stopped(subject->gossip, index);
     shown.author = subject_author_of(subject, member->key);
-    shown.progress = health_of(subject, index, &health) ? progress_words[health.progress] : nullptr;
+    shown.progress =
+        shown.status.takes_part ? progress_words[shown.status.health.progress] : nullptr;
     *ret_peer = shown;
     return GOSSIP_OK;
 }
@@ -391,12 +351,6 @@ uint64_t subject_events_kept(const struct subject *subject)
         count += have > author.floor ? have - author.floor : 0;
     }
     return count;
-}
-
-bool subject_is_removed(const struct subject *subject, const struct gossip_member *member)
-{
-    return member->state == GOSSIP_MEMBER_EVICTED &&
-           evict_is_only_removed(subject->gossip, member->key);
 }
 
 const char *subject_member_state(enum gossip_member_state state)

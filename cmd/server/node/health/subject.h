@@ -8,6 +8,7 @@
 #include "cmd/base/kept.h"
 #include "cmd/server/node/health/names.h"
 #include "gossip/gossip.h"
+#include "gossip/library/admin/member_status.h"
 #include "gossip/membership.h"
 #include "gossip/retention.h"
 
@@ -113,22 +114,6 @@ int subject_proof(const struct subject *subject, const struct gossip_signed *rec
 /* An answer shows at most so many held-back events. */
 constexpr int HELD_SHOWN_MAX = 256;
 
-/* The state of a peer: as in gossip_peer(), but "indirect" if it is not heard here and
- * other nodes hear it, and "left" once it has left. */
-enum reach {
-    REACH_UNREACHED,
-    REACH_ALIVE,
-    REACH_SILENT,
-    REACH_INDIRECT,
-    REACH_LEFT,
-    REACHES,
-};
-enum reach subject_reach(const struct subject *subject, size_t index,
-                         const struct gossip_peer *peer);
-
-/* Whether the peer is out of the cluster, or has left it. */
-bool subject_is_former(const struct subject *subject, size_t index, const struct gossip_peer *peer);
-
 /* How many former members a list leaves out that has room for so many: all or none. */
 size_t subject_count_folded(const struct subject *subject, size_t room);
 
@@ -183,21 +168,16 @@ extern const char *const push_limit_words[];
 
 /* All that `gossip peers` shows of a peer. */
 struct shown_peer {
-    struct gossip_peer peer;
-    struct gossip_member member;
-    enum reach reach;
+    struct member_status status;
     const char *standing;
-    bool is_removed;         /* Its standing is "evicted" then. */
-    bool has_stopped;        /* It has said goodbye. Its reach is silent then. */
     const char *author;      /* As which it writes now; NULL: none is known. */
     uint64_t lacks;          /* UINT64_MAX: it takes no part, or has not told what it has. */
     uint64_t lacks_since_ms; /* When the oldest such event was written; UINT64_MAX: none. */
     char version[12];        /* Such as "0.14.0"; empty: it is not known. */
     const char *progress;    /* NULL: it takes no part. */
-    uint64_t round_trip_ms;  /* UINT64_MAX: it is not known. */
 };
 
-/* Reads the store. NOT_FOUND, DAMAGED, IO, NOMEM. */
+/* index is that of a peer. Reads the store. DAMAGED, IO, NOMEM. */
 int subject_peer(const struct subject *subject, size_t index, struct shown_peer *ret_peer);
 
 /* A member, for the list of members or of those that hold pruning back. */
@@ -213,13 +193,6 @@ struct shown_member {
     uint64_t lacks;                       /* UINT64_MAX: it has not told what it has. */
     uint64_t kept_bytes;                  /* As of subject_kept_for(). */
 };
-
-/* Whether the member is removed, and not evicted as well. */
-bool subject_is_removed(const struct subject *subject, const struct gossip_member *member);
-
-/* Whether key is evicted without a loss of events, and its name goes on under another key. No
- * record tells `renew node` from such an eviction after which a new node got the name. */
-bool subject_is_replaced(const struct subject *subject, const uint8_t key[GOSSIP_KEY_SIZE]);
 
 /* How many events that count are above the floor. */
 uint64_t subject_events_kept(const struct subject *subject);
