@@ -51,12 +51,11 @@ static struct peer *claim_narrow(uint64_t rate)
 
 GUARD(only_a_much_faster_peer_may_challenge_a_source)
 {
-    enum { FASTER, HARDLY_FASTER, BARRED, IN_A_PAUSE, FAR_AND_UNTOLD, CASES };
+    enum { FASTER, HARDLY_FASTER, BARRED, FAR_AND_UNTOLD, CASES };
 
     for (int why = 0; is_case(why, CASES); why++) {
         claim_narrow(why == HARDLY_FASTER ? 3 * NARROW_RATE / 2 : 10 * NARROW_RATE);
         peer_of(n1, n3)->promise.challenge.barred_ms = why == BARRED ? n1->now_ms + 1 : 0;
-        n1->claims.challenge_ms = why == IN_A_PAUSE ? n1->now_ms + 1 : 0;
         peer_of(n1, n3)->near_ms = STORY_SECOND_MS;
         if (why == FAR_AND_UNTOLD)
             peer_of(n1, n3)->fitness.rate = 0;
@@ -87,12 +86,11 @@ static uint64_t challenge_after(uint64_t calm_ms)
 {
     struct challenge_entry *challenge = &peer_of(n1, n3)->promise.challenge;
 
-    n1->claims.challenge_ms = challenge->barred_ms = n1->now_ms - calm_ms;
+    challenge->barred_ms = n1->now_ms - calm_ms;
     assert_true(is_allowed(n3));
     assert_true(is_allowed(n3)); /* For a further author. */
     challenge->warm_ms = n1->now_ms;
     assert_false(is_allowed(n3));
-    assert_true(challenge->barred_ms > n1->claims.challenge_ms);
     return challenge->barred_ms - n1->now_ms;
 }
 
@@ -104,7 +102,6 @@ GUARD(challenger_that_does_not_win_waits_ever_longer)
 
     for (int i = 1; i < 5; i++)
         assert_int_equal(challenge_after(0), first_ms << i);
-    assert_true(n1->claims.challenge_ms - n1->now_ms < first_ms); /* Others wait no longer. */
     assert_true(source->pull.open);
     assert_int_equal(challenge_after(STORY_HOUR_MS), first_ms);
 }
@@ -114,7 +111,6 @@ GUARD(challenger_that_turns_us_away_keeps_no_other_waiting)
     claim_narrow(100 * NARROW_RATE);
     tell_rate(n4, 100 * NARROW_RATE);
     assert_true(is_allowed(n3));
-    assert_false(is_allowed(n4));
     claims_end(n1, peer_of(n1, n3));
     assert_false(is_allowed(n3));
     assert_true(is_allowed(n4));

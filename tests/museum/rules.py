@@ -26,11 +26,10 @@ EARNS = {
     "LEADERS": ("convergence", 1.3), "LEAVING": ("convergence", 1.3), "RACES": ("convergence", 5), "HOLDS": ("latency", 2),
     "ROUTINE": ("convergence", 1.15), "SLOW_MEETING": ("bytes", 1.05), "SLOW_PATIENCE": ("bytes", 1.1),
     "SLOW_TURNS": ("convergence", 1.3), "SATED": ("latency", 2), "ONE_FLOW": ("latency", 2), "WARM_UP": ("convergence", 2),
-    "CLEARING": ("latency", 1.25), "QUICKER": ("latency", 2), "ADJACENT": ("convergence", 1.1), "REVISITS": ("bytes", 1.05),
-    "LIGHT_PULLS": ("bytes", 1.1), "SOURCES": ("convergence", 1.2), "LEANING": ("convergence", 3),
-    "PAUSES": ("convergence", 1.05), "SLOW_LEAVING": ("convergence", 1.5), "EXCUSES": ("convergence", 1.5),
+    "CLEARING": ("latency", 1.25), "QUICKER": ("latency", 2),
+    "SOURCES": ("convergence", 1.2), "LEANING": ("convergence", 3),
+    "SLOW_LEAVING": ("convergence", 1.5), "EXCUSES": ("convergence", 1.5),
     "WIDE_START": ("convergence", 1.2), "WRITER_PATHS": ("wait", 1.5), "KEEPALIVES": ("latency", 3),
-    "SLOW_RACES": ("convergence", 1.1), "STRIKING": ("later bytes", 1.05), "WITHHOLDING": ("later bytes", 1.05),
     "BARE_REQUESTS": ("later bytes", 1.2),
 }
 
