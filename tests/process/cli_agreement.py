@@ -10,7 +10,7 @@ import signal
 import sys
 import unittest
 
-from fixture import GOSSIP, OK, Connection, wait_until
+from fixture import OK, Connection, wait_until
 from members import MembersFixture
 
 OPTIONS = "--allow-faults", "--probe-period", "1s"
@@ -95,6 +95,4 @@ class Agreement(MembersFixture):
 
 
 if __name__ == "__main__":
-    if not GOSSIP:
-        sys.exit(__doc__)
-    unittest.main(argv=sys.argv[:1] + sys.argv[2:])
+    unittest.main(argv=[sys.argv[0], "-v", *(part for name in sys.argv[2:] for part in ("-k", name))])

@@ -69,6 +69,7 @@ int surroundings_open(struct surroundings **ret_around, struct explanation *expl
         return explain(explanation, error,
                        "cannot look after the nodes to join: %s; close something and try again",
                        gossip_strerror(error));
+    return error;
 }
 
 void surroundings_close(struct surroundings *around)
