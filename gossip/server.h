@@ -22,9 +22,9 @@ extern "C" {
  * Started without --join, the node joins its inviter.
  *
  * On failure ret_explanation (unless NULL; size bytes) tells in one line what is wrong, and what to
- * do next. INVALID, EXISTS (parts of a node are there; the inviter cannot admit this one),
- * NOT_FOUND (the inviter does not answer), PERMISSION (the invitation is over; or the system
- * refuses), LOCKED, FULL, IO, NOMEM.
+ * do next; else it may have a warning. INVALID, EXISTS (parts of a node are there; the inviter
+ * cannot admit this one), NOT_FOUND (the inviter does not answer), PERMISSION (the invitation is
+ * over; or the system refuses), LOCKED, FULL, IO, NOMEM.
  */
 int gossip_directory_create(const char *path, const struct gossip_new_node *node,
                             char *ret_explanation, size_t size);

@@ -23,6 +23,7 @@ scripts = {
   'prerequisites': {'args': [], 'suites': ['structure']},
   'readme_to_service': {'args': [gossip_command, tree], 'timeout': 600, 'sanitized': false, 'release': true,
     'suites': ['process', 'services']},
+  'shown_names': {'args': [], 'suites': ['structure'], 'quick': true},
   'two_machines': {'args': [gossip_command, tree / 'README.md'],
     'quick': true},
   'tools': {'file': 'test_tools.py', 'args': [], 'suites': ['structure']},

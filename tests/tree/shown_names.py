@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""The names that the user docs show, which is what must keep working. documented.txt lists them.
+"""The names that the user docs show, which is what must keep working. shown_names.txt lists them.
 
-    documented.py            fails if a name has gone without a line in the changelog, or is not listed
-    documented.py --write    makes the list anew, unless a name has gone without such a line
+    shown_names.py            fails if a name has gone without a line in the changelog, or is not listed
+    shown_names.py --write    makes the list anew, unless a name has gone without such a line
 """
 
 import re
@@ -12,8 +12,8 @@ from pathlib import Path
 import readme
 
 ROOT = Path(__file__).resolve().parents[2]
-LIST = Path(__file__).with_name("documented.txt")
-HEAD = "# Made by `tests/tree/documented.py --write`. A name may go only with a line in CHANGELOG.md.\n"
+LIST = Path(__file__).with_name("shown_names.txt")
+HEAD = "# Made by `tests/tree/shown_names.py --write`. A name may go only with a line in CHANGELOG.md.\n"
 
 
 def user_pages(root):
@@ -28,7 +28,7 @@ def shown(pages):
     """Each name as "KIND NAME"."""
     everything = "\n".join(pages.values())
     cli, lab = pages["docs/reference/cli.md"], pages["docs/reference/lab.md"]
-    for verb, section in re.findall(r"(?ms)^### ([a-z-]+)\n(.*?)(?=^##|\Z)", cli):
+    for verb, section in re.findall(r"(?ms)^## ([a-z-]+)\n(.*?)(?=^## |\Z)", cli):
         yield f"verb {verb}"
         yield from (f"option {verb} {option}" for option in re.findall(r"(?m)^- `(--[a-z-]+)", section))
     yield from (f"route {method} {path}" for method, path in re.findall(r"\b(GET|PUT|POST|DELETE) (/[\w/]+)", pages["docs/reference/api.md"]))
@@ -36,7 +36,7 @@ def shown(pages):
     yield from (f"constant {name}" for name in re.findall(r"\bGOSSIP_[A-Z_]*[A-Z]\b", everything))
     yield from (f"metric {name}" for name in re.findall(r"`(gossip_\w+)", pages["docs/reference/metrics.md"]))
     yield from (f"python {name}" for name in re.findall(r"(?:`|\bnode\.|\bview\.|`Node\.)(\w+)\(", pages["docs/how-to/python.md"]))
-    yield from (f"statement {word}" for line in re.findall(r"(?m)^    .*", readme.section(lab, "The grammar"))
+    yield from (f"statement {word}" for line in re.findall(r"(?m)^    .*", readme.section(lab, "The language"))
                 for word in re.findall(r"\b[a-z][a-z-]+\b", line) if word != "or")
     for name in "api", "cli", "messages":
         text = pages[f"docs/reference/{name}.md"]
@@ -58,7 +58,7 @@ def main():
     if sys.argv[1:] == ["--write"] and not found:
         LIST.write_text(HEAD + "".join(f"{name}\n" for name in sorted(names)), encoding="utf-8")
     elif names != listed and not found:
-        found.append(f"the list is old: run tests/tree/documented.py --write ({', '.join(sorted(names ^ listed))})")
+        found.append(f"the list is old: run tests/tree/shown_names.py --write ({', '.join(sorted(names ^ listed))})")
     print(*found, sep="\n", end="\n" * bool(found))
     return 1 if found else 0
 
