@@ -1,5 +1,5 @@
 // A client for a node's --api, with a view and a safe update. It needs Node.js 26 and nothing else.
-// Values are text. docs/how-to/flag-service.md explains it.
+// Values are text. examples/flag-service/README.md explains it.
 import { randomUUID } from "node:crypto";
 import { EventEmitter, once } from "node:events";
 import http from "node:http";

@@ -1,4 +1,4 @@
-// Feature flags: which users have a feature? See docs/how-to/flag-service.md.
+// Feature flags: which users have a feature? See README.md.
 //     GOSSIP_API_TOKEN=... node service.mjs NODE_URL PORT
 //     GET /FLAG           answers from memory, also while the node is away
 //     PUT /FLAG/USER      switches the flag on for a user; DELETE switches it off

@@ -103,7 +103,7 @@ class LabTest(unittest.TestCase):
     def test_ready(self):
         """Each script that comes with the command is one of the examples, and holds."""
         names = self.names()
-        self.assertEqual(sorted(name + ".lab" for name in names), sorted(os.listdir(EXAMPLES)))
+        self.assertEqual(sorted(name + ".lab" for name in names), sorted(set(os.listdir(EXAMPLES)) - {"shops.md", "fleet.md"}))
         names = [name for name in names if name not in ("shops", "fleet")]  # They have tests of their own.
         for name in names:
             for seed in ("1",) if name in ("scale", "broadcast") else ("1", "2", "10"):

@@ -106,7 +106,7 @@ class StrictTest(labs.LabTest):
     def test_the_ready_scripts_and_that_of_the_reference_are_strict(self):
         page = Path(labs.EXAMPLES, "../../docs/reference/lab.md").read_text(encoding="utf-8")
         self.verdict(textwrap.dedent(page.split("passes with `--strict`:\n\n")[1].split("\n\n")[0]), "sim", "--strict")
-        names = {path.stem for path in Path(labs.EXAMPLES).iterdir()}
+        names = {path.stem for path in Path(labs.EXAMPLES).glob("*.lab")}
         self.lab("run", "--strict", *sorted(names - {"fleet", "shops"}))
         self.lab("run", "--strict", "fleet", "--set", "pods=4")
 

@@ -61,7 +61,7 @@ tests:
               description: Something has happened to this node. gossip status --exit-code says what.
       - eval_time: 10m
         alertname: GossipNodeHarmed
-  # docs/how-to/shops.md: all shops are closed, and for too long. In the end the office is down too.
+  # examples/lab/shops.md: all shops are closed, and for too long. In the end the office is down too.
   - interval: 1m
     input_series:
       - series: up{job="gossip", closes="node"}
