@@ -1,4 +1,4 @@
-"""The code of docs/how-to/modelling.md under faults, and beside each recipe a naive one that fails.
+"""The code of docs/how-to/modelling.md and examples/*.py under faults, each recipe beside a naive one that fails.
 
 Change number N is the amount 2**N, or a name with N. So a result shows which changes it contains.
 """
@@ -21,6 +21,8 @@ NODES = "n1", "n2", "n3"
 
 page = types.ModuleType("page")
 exec("".join(re.findall(r"(?s)```python\n(.*?)```", (ROOT / "docs/how-to/modelling.md").read_text())), vars(page))
+for example in "entries.py", "record.py":
+    exec((ROOT / "examples" / example).read_text(), vars(page))
 page.uuid = types.SimpleNamespace(uuid4=lambda: uuid.UUID(int=random.getrandbits(128)))  # By the seed.
 page.time = types.SimpleNamespace(time_ns=itertools.count(10**18, 1000).__next__)
 
