@@ -5,6 +5,7 @@
  *     cc embed.c $(pkg-config --cflags --libs gossip)
  */
 #include "gossip/gossip.h"
+#include "gossip/reader.h"
 
 #include <poll.h>
 #include <stdio.h>
@@ -67,6 +68,7 @@ static void turn(const struct node *a, const struct node *b)
 int main(void)
 {
     struct gossip_cluster *cluster;
+    struct gossip_reader *reader;
     struct gossip_address address;
     struct gossip_event event;
     struct node a, b;
@@ -77,15 +79,18 @@ int main(void)
     start(&a, cluster, "a", NULL);
     a.transport->ops->address(a.transport, &address);
     start(&b, cluster, "b", &address);
+    /* NULL reads from the first event. To go on after a restart, pass a gossip_reader_cursor(). */
+    check(gossip_reader_open(b.gossip, NULL, &reader), "reader");
 
     check(gossip_publish(a.gossip, "hello", 5, &ticket), "publish");
-    while (check(gossip_event_pop(b.gossip, &event), "event") == 0)
+    while (check(gossip_reader_next(reader, &event), "event") == 0)
         turn(&a, &b);
     check(gossip_vclock_to_text(event.clock, gossip_author_name, b.gossip, &clock), "clock");
     printf("b has received \"%.*s\" with the clock %s\n", (int)event.size, (const char *)event.data,
            clock);
 
     free(clock);
+    gossip_reader_close(reader);
     end(&b);
     end(&a);
     gossip_cluster_destroy(cluster);
