@@ -3,6 +3,11 @@
  * can show that fork. The owner finds it when it takes their floor: it writes its own branch again,
  * and gives it up. docs/reference/protocol.md, "Floors".
  *
+ * If its own branch is the longer one, events of later epochs may have seen its end, and other
+ * nodes would wait for that for ever. So the owner makes a fork on purpose, which cuts the author.
+ * To sign that after a renewal, a node keeps the seed of its previous key in node.key, unless that
+ * key was allowed to do more than the new one.
+ *
  * Errors: DAMAGED, IO, NOMEM.
  */
 #ifndef GOSSIP_DIVERGED_H

@@ -4,6 +4,34 @@
  *
  * Only the loop around the node saves here, between two batches. Errors: FULL (nothing has
  * changed), DAMAGED, IO, NOMEM; after the last three the node must be made again.
+ *
+ * These are the floor's entries in the table, by the spaces of values/segment.h. Numbers without a
+ * size are varints, and long values are cut into chunks (values/blobs.h).
+ *
+ *   3       "floor": the marks, in the order of their struct. Those that 0.2.0 does not write count
+ *           as 0.
+ *   4       An author's id: its base. That is the hash, the hash of mentions, the seq, the bytes
+ *           since the last required seal, 1 for a first epoch, and the full context.
+ *   5, 7    An author's id: its anchor (anchor.h). That is the author's number; the marks taken,
+ *           passed and side at that time; the size and bytes of its certificate; and its item of a
+ *           page.
+ *   6       A member's id: the state of both nodes when they last compared values, as three numbers
+ *           of 8 bytes.
+ *   8, 9    A value's key, a zero byte, the author's id and the seq (8 bytes): its excerpt. Copies
+ *           and their lists have the empty key. In a patch, one zero byte stands for a value that
+ *           is to go.
+ *   10, 11  An author's id and a seal: one byte that counts the excerpts with this seal, and the
+ *           links that they share.
+ *   12      "arrivals": up to 40 pairs of a delivery number and the time by which it had arrived,
+ *           with 8 bytes each.
+ *   13      A zero byte: the node's running time, and how far it has looked for values that expire.
+ *           A running time, an author's number and a seq: three bytes from the hash of a value that
+ *           is to be checked at that time.
+ *   20      An index (4 bytes): the second copy of a reference (state/references.h).
+ *   32-63   The old store's entries, during a recovery.
+ *
+ * To drop the branch of a fork, one commit lowers have to the floor, and the events then go in
+ * slices.
  */
 #ifndef GOSSIP_FLOOR_STORE_H
 #define GOSSIP_FLOOR_STORE_H

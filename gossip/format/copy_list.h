@@ -1,7 +1,7 @@
 /*
  * A list of copies: an event in which the owner of a fork names the copies that it has written.
- * Below the floor it stands for them, and is much smaller. docs/reference/protocol.md, "The owner
- * writes again".
+ * Below the floor it stands for them, and is much smaller. docs/reference/protocol.md, "Lists of
+ * copies".
  */
 #ifndef GOSSIP_COPY_LIST_H
 #define GOSSIP_COPY_LIST_H

@@ -3,6 +3,10 @@
  * it first "mentions" them. This module holds that list for each author, as 32-bit words. A word is
  * the local number of one author, or part of a "set": a bitmap of many authors that were mentioned
  * in the order of their ids, as in a first event. docs/stores.md, "Packing".
+ *
+ * A set is stored in successive records: 2^31 plus the number of pairs; pairs of the block before
+ * which they end and their bits; and a checksum (times 31, plus each number). A mention of exactly
+ * 2^31 lets the store drop that author's later mentions.
  */
 #ifndef GOSSIP_MENTIONS_H
 #define GOSSIP_MENTIONS_H

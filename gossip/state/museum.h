@@ -1,7 +1,7 @@
 /*
  * The museum: mistakes that other systems like ours have made. A node can be built to make each of
- * them, so that tests can show that the simulator's checker finds it. docs/museum.md tells their
- * stories.
+ * them, so that tests can show that the simulator's checker finds it. tests/museum/README.md tells
+ * their stories.
  *
  * MUSEUM(NAME) tells whether this process makes the mistake. Normally it is constant false, and the
  * compiler drops the code that depends on it. Only -Dmuseum=true defines GOSSIP_MUSEUM, and only
@@ -53,7 +53,7 @@ enum museum_exhibit {
 };
 
 /* Rules that only save time or bytes. MUSEUM_LACKS(NAME) tells whether this process does without
- * one, so that a test can show what it earns. docs/explanation/design.md has them in a table. */
+ * one, so that a test can show what it earns. tests/museum/README.md has them in a table. */
 /* clang-format off */
 #define MUSEUM_RULES(RULE) \
     RULE(SEEKING) RULE(LEAVING) RULE(SLOTS) RULE(OVERTAKING) RULE(GATEWAY) RULE(LEADERS) \

@@ -4,6 +4,17 @@
  * difference from the one before. docs/stores.md, "Packing".
  *
  * Errors: DAMAGED, NOMEM. A node whose packing has failed must be made again.
+ *
+ * In the stored forms, numbers without a size are varints.
+ *
+ *   reference  SipHash of the rest (8 bytes); its index (3 bytes); and for up to 2,048 authors that
+ *              differ from the reference before: the number, the seq, and the id of a new author.
+ *   name       A reference's index, and the first 4 bytes of its hash.
+ *   context    Of a checkpoint or a base: 80 00; the number of entries; a name; the authors, as
+ *              pairs of a number of blocks of 32 and the bits of each; and for each seq that
+ *              differs, its distance from the last such entry, and the seq.
+ *   value      In the spaces 5, 7, 8 and 9: 80 and 16 zero bytes; a name; and a packed item of kind
+ *              0, with the reference as its roster (format/roster.h).
  */
 #ifndef GOSSIP_REFERENCES_H
 #define GOSSIP_REFERENCES_H

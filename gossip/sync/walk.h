@@ -6,6 +6,9 @@
  *
  * Neither side keeps anything from one message to the next. If a message is lost or has no room for
  * all, the next exchange finds the rest.
+ *
+ * A child's hash has only 4 bytes. That is enough, because each exchange uses another key, so the
+ * next one finds a difference that a collision has hidden.
  */
 #ifndef GOSSIP_WALK_H
 #define GOSSIP_WALK_H

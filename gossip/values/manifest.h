@@ -1,6 +1,10 @@
 /*
  * The manifest of a sorted set: which segments there are. It is one entry of the store's table, and
  * changes in the same commit as the segments.
+ *
+ * Its key in SPACE_MANIFEST is "keys". Its value has varints: the delivery number up to which
+ * events are listed, the last segment number, and for each segment its number, level, state and
+ * mark. A growing segment also has the size and the bytes of its last item.
  */
 #ifndef GOSSIP_MANIFEST_H
 #define GOSSIP_MANIFEST_H

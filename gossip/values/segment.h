@@ -1,10 +1,14 @@
 /*
  * A segment: short byte strings in ascending order, written once, in blocks of the store's table
- * (elsewhere: an SSTable). docs/stores.md, "The index of keys", shows the bytes.
+ * (elsewhere: an SSTable).
  *
  * A block is stored under its last item, and begins with the last item of the block before. The
  * first block begins with the empty item, and the last one ends with item_end. So a reader notices
  * a block that is missing.
+ *
+ * In SPACE_BLOCKS, a block's key is the segment's number (8 bytes) and its last item. Each item is
+ * stored as the number of leading bytes that it shares with the item before, the number of
+ * remaining bytes (both varints), and those bytes.
  */
 #ifndef GOSSIP_SEGMENT_H
 #define GOSSIP_SEGMENT_H

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""scripts/bench works, and writes what docs/performance.md says. No figure is judged.
+"""scripts/bench works, and writes what README.md beside this file says. No figure is judged.
 
     bench.py ROOT BUILD
 """
@@ -70,8 +70,8 @@ class Bench(unittest.TestCase):
             tables, errors = process.communicate()
         self.assertEqual(process.returncode, 0, errors)
         self.assertIn("### Publishing", tables)
-        page = (ROOT / "docs/performance.md").read_text(encoding="utf-8")
-        page = page.partition("\n### The JSON\n")[2].partition("\n## ")[0]
+        page = (ROOT / "tests/benchmarks/README.md").read_text(encoding="utf-8")
+        page = page.partition("\n## The JSON\n")[2].partition("\n## ")[0]
         documented = set(re.findall(r"^\| `([a-z_.]+)` \|", page, re.M))
         figures = json.loads(out.read_text(encoding="utf-8"))
         # Whether something was skipped depends on what is installed.

@@ -165,7 +165,7 @@ class Report:
         return "\n".join(lines)
 
     def json(self) -> dict[str, object]:
-        """As docs/performance.md tells."""
+        """As README.md beside this file tells."""
         figures: list[dict[str, object]] = []
         for part, rows in self.parts().items():
             for index, column in enumerate(PARTS[part].columns):

@@ -178,9 +178,9 @@ def check_tables(tree):
     scripts = {path.stem for path in (tree / "tests/museum/lab").iterdir()}
     used = {shown[0] for shown in SHOWN.values()}
     require(scripts <= used, f"no exhibit is shown by {sorted(scripts - used)}")
-    page = (tree / "docs/museum.md").read_text(encoding="utf-8")
+    page = (tree / "tests/museum/README.md").read_text(encoding="utf-8")
     for name in names:
-        require(re.search(rf"(?m)^- `{name}`[^:\n]*: \S", page), f"docs/museum.md has to describe {name}")
+        require(re.search(rf"(?m)^- `{name}`[^:\n]*: \S", page), f"tests/museum/README.md has to describe {name}")
 
 
 def failures(text):

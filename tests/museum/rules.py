@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Shows what each rule of sending earns: its script in rules/ is played with and without it, and a figure must be worse
-without it. The table in docs/explanation/design.md must name the same rules.
+without it. The table in README.md must name the same rules.
 
 usage: rules.py GOSSIP-MUSEUM TREE
 """
@@ -67,7 +67,7 @@ def main(museum, tree):
         return lacking >= least * having
 
     switches = set(re.findall(r"RULE\((\w+)\)", (tree / "gossip/state/museum.h").read_text())) - {"RULE"}
-    rows = set(re.findall(r"tests/museum/rules/(\w+)\.lab", (tree / "docs/explanation/design.md").read_text()))
+    rows = set(re.findall(r"\]\(rules/(\w+)\.lab\)", (tree / "tests/museum/README.md").read_text()))
     with ThreadPoolExecutor(2) as pool:
         earn = list(pool.map(judge, sys.argv[3:] or EARNS))
     assert switches == rows == set(EARNS), (switches ^ set(EARNS), rows ^ set(EARNS))

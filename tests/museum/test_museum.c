@@ -2,7 +2,7 @@
  * The museum: every mistake in it is found by campaigns, and named for what it is; and a node that
  * makes none of them passes the same campaigns.
  *
- *     test_museum docs/museum.md               all of it
+ *     test_museum tests/museum/README.md       all of it
  *     test_museum --exhibit NAME SEED          one campaign, told as it goes
  *     test_museum --exhibit NAME SEED intact   the same, without the mistake
  */

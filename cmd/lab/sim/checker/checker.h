@@ -1,11 +1,94 @@
 /*
  * The checker judges every step of a world by what the world itself has seen, never by the clocks
- * under test. docs/testing.md names the invariants.
+ * under test.
  *
  * The world tells the checker of every save, start, end, datagram, result and delivery. The checker
  * records what each disk holds for certain, what each node has shown to others, and which
  * deliveries came before each event was written. It keeps the first violation with its witness, and
  * ignores later ones.
+ *
+ * THE INVARIANTS
+ *
+ *   I1   No name (author, epoch, number) has two contents. No epoch, boot id, box counter or nonce
+ *        comes twice.
+ *   I2   What a node sends, returns or shows would survive a crash at that moment. An event and the
+ *        clock that counts it are saved together. Nothing saved is missing at the next start. After
+ *        a failed save the process says nothing more.
+ *   I3   Stamps, clocks and counts of starts never go back. An ordinary start opens no epoch.
+ *   I4   The clock of event a is less than that of event b exactly if b's node had seen a when it
+ *        wrote b. If the writer passed a cursor, what the writer had seen counts instead.
+ *   I5   Each event is delivered after everything that its author had seen. The application gets
+ *        every delivery, in order.
+ *   I6   After the faults all nodes agree within 240 s (and a second for every 16 KiB of events),
+ *        then fall quiet. Narrow access links add the time that a copy for each node needs on them,
+ *        or under the --rate-max of a hub. In a line that prunes, each hop adds the eight periods
+ *        that a node waits before it takes a floor.
+ *   I7   Every event that is saved, sent or shown is byte for byte what its author wrote; every
+ *        message can be read; verify finds nothing.
+ *   I8   Datagrams have at most 1,200 bytes; what is held back stays within the limits of held.h;
+ *        no node runs more than 2,000 times in a millisecond without catching up with its index,
+ *        tries more than 200 saves in a second that all lack room, crashes, or ends by itself while
+ *        its disk is good.
+ *   I9   All logs are the same, in the order of the protocol. No honest event is refused. Every
+ *        fork is cut at the lowest name with two contents.
+ *   I10  A node shows exactly the puts that nothing replaces, with the right context and cursor; at
+ *        no node does a short cursor cover more than its long form. A put or delete replaces what
+ *        its writer was shown, and nothing that its writer had not seen. After a fork, a copy
+ *        replaces what its original replaced, and otherwise only copies of that. A conditional
+ *        write finds exactly the values that were read, and a refused one leaves no event. No write
+ *        is refused without a reason. A view without more changes has exactly the values and the
+ *        writes of its node. A full node may drop the value of a deleted key. A member that takes
+ *        its floor may then lack that key before the delete arrives, but a joiner only until it is
+ *        ready. If an eviction takes the delete back, the value may stay away until a member brings
+ *        it.
+ *   I11  A node prunes no event that its retention or its reader keeps, that a present member
+ *        lacks, or that no other member has. The exceptions are those of a limit and of a jam
+ *        (docs/how-to/disk.md). Contested events stay until the node has their copies, or a limit
+ *        prunes those of a former member. A floor has the causes of all its events. A node takes a
+ *        floor only over events that were rightly pruned. It counts no member as having an event
+ *        that it lacks, and knows who has left. A node without retention exports what a floor
+ *        removes.
+ *   I12  At the end, the checker gathers all puts and deletes that any remaining node has ever had,
+ *        and treats a copy as its original. Nodes must show a put if none of these writes of its
+ *        key has seen it, and must not show it otherwise.
+ *   I13  In campaigns: in a calm mesh, all notice a death within a probe period and ten waits for
+ *        an answer, also after a stall; a lossy past allows more waits. Also, after an hour in
+ *        which a member was down or split off, each node calls it unheard. Once the nodes agree and
+ *        are quiet, none reports trouble. A node that stays full says so, and its neighbours call
+ *        it stuck. If two nodes hear each other and still show different values, one of them
+ *        reports a problem. These rules do not judge runs with a rogue or a clone. A quarter of the
+ *        runs end with a hidden copy of a node. If the copy cuts its original off from a peer, the
+ *        original must report a problem, and a third node must say that this member runs twice. No
+ *        node reports a copy otherwise (tests/campaign/campaign_health.h).
+ *   I14  After the faults each member is ready, and in joint campaigns healthy. A node that is out
+ *        or has left knows that. Two members that have swapped their addresses meet within two
+ *        minutes. If a status names a step for the operator, the step works.
+ *   I15  A node says "ready" only by the rule in docs/reference/metrics.md. Joint campaigns judge
+ *        this when a process first says so, and when it hears nobody. Until then, no condition may
+ *        be judged while the node lacks what an answering peer had.
+ *   I16  In joint campaigns: no node removes an expiring member while it hears nobody, or reaches a
+ *        member that hears it. No value expires early, and no reader reports one as deleted that
+ *        was renewed in time.
+ *   I17  After the faults, datagrams are bounded by the time, the members and the events. An idle
+ *        node sends at most 30 datagrams a minute, beside its share of the greetings that seek lost
+ *        members. tests/campaign/campaign_traffic.c has the allowances for a short --absent-after
+ *        and for forks. A node that stays full receives under 2 kB a second. With --access, steady
+ *        writing and a catch-up take at most 2.5 times the needed bytes on the node's line, beside
+ *        greetings and exchanges. A writer may send a copy to each peer only if the layout is no
+ *        mesh, there are NATs, --rate-max keeps its line from getting full, or all its peers have
+ *        --single-copy and it has not. A catch-up by a floor is not judged.
+ *   I18  No node saves an event beyond its author's limit, asks the limited rogue for a floor or
+ *        values, or changes a limit. A limited node prunes only what an unlimited one has.
+ *
+ * After a violation of I13, I15 or I17, a campaign first goes on to its checks of data, and then
+ * fails. The checker compares the past of the first 10,000 events exactly, and samples later ones.
+ * It also looks by itself whether the files show a restore; if they do, the node must open a new
+ * epoch.
+ *
+ * With --access, nodes get more time to agree. With --fixed-period, I17 allows each round its
+ * questions and answers, and an idle cluster must have nine tenths of its rounds. If two nodes meet
+ * for the first time during the two quiet minutes at the end, those minutes begin again. Nodes that
+ * still lose datagrams, or still find addresses behind NATs, get half an hour more to fall quiet.
  */
 #ifndef GOSSIP_LAB_CHECKER_H
 #define GOSSIP_LAB_CHECKER_H
@@ -60,7 +143,35 @@ struct violation {
     char witness[WITNESS_MAX]; /* Lines for a person: what, where, and what was seen. */
 };
 
-/* The limits that the checker lets pass: docs/testing.md. */
+/*
+ * The known limits (docs/explanation/durability.md) that the checker lets pass. Each excuse waives
+ * only the checks that are named with it. If it excuses a lost put, I10 also lets that put be
+ * missing below a floor.
+ *
+ *   - An eviction has taken a put back, or flipped bits have destroyed it; or after a fork, a value
+ *     has come back, its owner has judged it wrongly, or its owner is gone. That waives I12 for
+ *     that put.
+ *   - A node at its limit may have dropped a put for a write that only an evicted node has. Each
+ *     remaining node must have taken some floor. That waives I12 for that put.
+ *   - The hash that would show a fork was pruned. That waives I12 for that put, or I11 for that
+ *     receipt.
+ *   - A pruned fork has split the nodes, and a write is lost. That waives I12 for the fork's keys,
+ *     I2 for its copies.
+ *   - A pruned fork keeps the nodes apart. That waives I6, until the operator has chosen a side.
+ *   - A member lies. That waives I12 for that put, or I6 until the operator has chosen a side. If
+ *     the liar has sent a receipt to the owner of a fork, and the nodes stay apart, also I12 for
+ *     the fork's keys.
+ *   - A peer is limited. That waives I15 for its floor, or after a minute.
+ *
+ * Three more cases are no fault. A store above its limit may answer a delete with "try again" while
+ * it lists its keys; --counts has that under refused: indexing. And if a call between two runs
+ * delivers events, the checker judges their stamps by the wall clock of the run before. In a swarm
+ * that has lost pieces of messages, acks or the messages of floors, a node may be ready without the
+ * events of a peer that it calls stuck.
+ *
+ * Most nodes of a campaign have the default for restores. For them, a fork is excused only if the
+ * node has forgotten the one member with its events.
+ */
 enum checker_excuse {
     EXCUSE_EVICTION,   /* An eviction has taken back a write that a member had. */
     EXCUSE_UNTOLD,     /* A replaced value is back: the owner of a fork could not tell. */

@@ -4,6 +4,18 @@
  * The checker (checker.h) watches every step.
  *
  * Nodes are numbered from 0 and called n1, n2 ... All times are in milliseconds of the world.
+ *
+ * The same seed gives the same run, byte for byte, with any compiler. For that, code in the world
+ * keeps these rules:
+ *
+ *   - Only one world uses SQLite at a time, because SQLite's random numbers belong to the whole
+ *     process.
+ *   - The store locks exclusively, so that the log's index stays on the virtual disk.
+ *   - There is no floating point, and nothing is sorted by address.
+ *   - A C statement draws at most one random number, because compilers evaluate the arguments of a
+ *     call in different orders.
+ *   - Simultaneous datagrams arrive in the order sent, and nodes wake in the order of their
+ *     numbers.
  */
 #ifndef GOSSIP_LAB_WORLD_H
 #define GOSSIP_LAB_WORLD_H
