@@ -41,11 +41,10 @@ const struct command command_peers = {
     .group = GROUP_STATE,
     .summary = "show the other nodes",
     .usage = "[--dir D] [--former | --short] [--json]",
-    .text =
-        "Shows each known node: its address, its state, and whether it had the same\n"
-        "events at the last exchange. LACKS counts the events that it is not known to have, and\n"
-        "tells when the oldest of them was written. A terminal narrower than 190 characters\n"
-        "gets fewer columns, except with --former. Needs a running node.\n",
+    .text = "Shows each known node: its address, its state, and whether it had the same\n"
+            "events at the last exchange. LACKS counts the events that it is not known to have,\n"
+            "and tells when the oldest was written. A terminal narrower than 190 characters\n"
+            "gets fewer columns, except with --former. Needs a running node.\n",
     .json = "one object a line",
     .fields = peer_fields,
     .options = peers_options,

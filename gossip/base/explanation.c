@@ -13,6 +13,26 @@ static void keep_end(struct explanation *explanation, const char *whole)
     snprintf(explanation->text + half, half, " ...%s", end == nullptr ? "" : end);
 }
 
+static void escape_controls(struct explanation *explanation)
+{
+    const char *last = explanation->text + sizeof(explanation->text) - 1;
+
+    for (char *at = explanation->text; *at != '\0'; at++) {
+        unsigned char byte = (unsigned char)*at;
+        char escape[sizeof("\\x00")];
+
+        if (byte >= 0x20 && byte != 0x7f)
+            continue;
+        if (at + strlen(at) + 3 > last) {
+            *at = '?';
+            continue;
+        }
+        snprintf(escape, sizeof(escape), "\\x%02x", byte);
+        memmove(at + 4, at + 1, strlen(at));
+        memcpy(at, escape, 4);
+    }
+}
+
 void explanation_vset(struct explanation *explanation, const char *format, va_list arguments)
 {
     va_list again;
@@ -29,9 +49,7 @@ void explanation_vset(struct explanation *explanation, const char *format, va_li
         free(whole);
     }
     va_end(again);
-    for (char *byte = explanation->text; *byte != '\0'; byte++)
-        if ((unsigned char)*byte < 0x20 || *byte == 0x7f)
-            *byte = '?';
+    escape_controls(explanation);
 }
 
 void explanation_set(struct explanation *explanation, const char *format, ...)

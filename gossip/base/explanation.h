@@ -13,7 +13,7 @@ struct explanation {
 };
 
 /* Formats like printf. A text that does not fit loses its middle, so that the next step stays.
- * Control characters, which a path may contain, become '?', so that the text stays one line. */
+ * Control characters, which a path may contain, are escaped, so that the text stays one line. */
 void explanation_set(struct explanation *explanation, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 void explanation_vset(struct explanation *explanation, const char *format, va_list arguments)

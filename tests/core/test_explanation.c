@@ -10,9 +10,20 @@ static void test_it_stays_one_line(void **)
     struct explanation explanation;
 
     assert_int_equal(explain(&explanation, -3, "cannot open %s", "a\nb\033[2J"), -3);
-    assert_string_equal(explanation.text, "cannot open a?b?[2J");
+    assert_string_equal(explanation.text, "cannot open a\\x0ab\\x1b[2J");
     explanation_add(&explanation, "try again");
-    assert_string_equal(explanation.text, "cannot open a?b?[2J; try again");
+    assert_string_equal(explanation.text, "cannot open a\\x0ab\\x1b[2J; try again");
+}
+
+static void test_many_controls_fit(void **)
+{
+    static char path[PATH_MAX];
+    struct explanation explanation;
+
+    memset(path, '\n', 3000);
+    explanation_set(&explanation, "%s; name another", path);
+    assert_null(strchr(explanation.text, '\n'));
+    assert_string_equal(strchr(explanation.text, ';'), "; name another");
 }
 
 /* The end of a long word may be the end of a secret, which nothing would mask. */
@@ -37,6 +48,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_it_stays_one_line),
+        cmocka_unit_test(test_many_controls_fit),
         cmocka_unit_test(test_a_long_path_leaves_the_next_step),
     };
 

@@ -43,7 +43,7 @@ class Agreement(MembersFixture):
         metrics = self.request(name, "/metrics")
         lacks["metrics"] = {member: int(count) for member, count in
                             re.findall(r'gossip_member_lacks_events\{member="(\w+)".*\} (\d+)', metrics)}
-        return states, lacks, int(re.search(r'progress="unheard"\} (\d+)', metrics)[1])
+        return states, lacks, int(re.search(r'gossip_members\{state="unheard"\} (\d+)', metrics)[1])
 
     def expect(self, name, **members):
         """Each member is given as its state and what it lacks."""

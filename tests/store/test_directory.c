@@ -353,7 +353,7 @@ static void test_bad_files_are_explained(void **)
         shell(cases[i].harm);
         is_refused("c", nullptr, cases[i].error, cases[i].words);
     }
-    is_refused("two\nlines", nullptr, GOSSIP_ERR_NOT_FOUND, "two?lines");
+    is_refused("two\nlines", nullptr, GOSSIP_ERR_NOT_FOUND, "two\\x0alines");
     assert_int_equal(gossip_directory_open("x", nullptr, nullptr, 9, &directory),
                      GOSSIP_ERR_NOT_FOUND);
     assert_int_equal(gossip_directory_open("x", nullptr, line, sizeof(line), &directory),

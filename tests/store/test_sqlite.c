@@ -522,7 +522,7 @@ static void test_databases_that_are_not_as_made(void **state)
         {"PRAGMA user_version = 0", GOSSIP_ERR_DAMAGED, "no version"},
         {"PRAGMA application_id = 7", GOSSIP_ERR_FOREIGN, "another program"},
         {"CREATE TABLE extra (x)", GOSSIP_ERR_FOREIGN, "table extra"},
-        {"CREATE TABLE \"ex\ntra\" (x)", GOSSIP_ERR_FOREIGN, "table ex?tra"},
+        {"CREATE TABLE \"ex\ntra\" (x)", GOSSIP_ERR_FOREIGN, "table ex\\x0atra"},
         {"CREATE INDEX extra ON events (body)", GOSSIP_ERR_FOREIGN, "index extra"},
         {"CREATE VIEW extra AS SELECT 1", GOSSIP_ERR_FOREIGN, "view extra"},
         {"CREATE TRIGGER extra AFTER INSERT ON events BEGIN DELETE FROM events; END",
