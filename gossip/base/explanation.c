@@ -1,16 +1,26 @@
 #include "gossip/base/explanation.h"
+#include "gossip/base/least.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* The end begins with a word: the rest of a secret would not be recognized as one. */
-static void keep_end(struct explanation *explanation, const char *whole)
-{
-    size_t half = sizeof(explanation->text) / 2;
-    const char *end = strchr(whole + strlen(whole) - (half - sizeof(" ...")), ' ');
+/* Each word that is longer than this loses its end. Its beginning shows whether it is a secret. */
+constexpr size_t WORD_MAX = 1000;
 
-    snprintf(explanation->text + half, half, " ...%s", end == nullptr ? "" : end);
+static void shorten_words(struct explanation *explanation, const char *whole)
+{
+    char *at = explanation->text;
+    char *end = at + sizeof(explanation->text);
+
+    while (*whole != '\0' && at < end) {
+        size_t length = 1 + strcspn(whole + 1, " ");
+
+        at += least((size_t)snprintf(at, (size_t)(end - at), "%.*s%s", (int)least(length, WORD_MAX),
+                                     whole, length > WORD_MAX ? "..." : ""),
+                    (size_t)(end - at));
+        whole += length;
+    }
 }
 
 static void escape_controls(struct explanation *explanation)
@@ -20,10 +30,13 @@ static void escape_controls(struct explanation *explanation)
     for (char *at = explanation->text; *at != '\0'; at++) {
         unsigned char byte = (unsigned char)*at;
         char escape[sizeof("\\x00")];
+        bool is_c1 = byte == 0xc2 && (at[1] & 0xe0) == 0x80;
 
-        if (byte >= 0x20 && byte != 0x7f)
+        if (byte >= 0x20 && byte != 0x7f && !is_c1)
             continue;
-        if (at + strlen(at) + 3 > last) {
+        if (is_c1)
+            *at++ = '?';
+        if (is_c1 || at + strlen(at) + 3 > last) {
             *at = '?';
             continue;
         }
@@ -45,7 +58,7 @@ void explanation_vset(struct explanation *explanation, const char *format, va_li
         explanation->text[0] = '\0';
     } else if ((size_t)length >= sizeof(explanation->text) &&
                vasprintf(&whole, format, again) > 0) {
-        keep_end(explanation, whole);
+        shorten_words(explanation, whole);
         free(whole);
     }
     va_end(again);

@@ -12,8 +12,9 @@ struct explanation {
     char text[4096];
 };
 
-/* Formats like printf. A text that does not fit loses its middle, so that the next step stays.
- * Control characters, which a path may contain, are escaped, so that the text stays one line. */
+/* Formats like printf. If the text does not fit, its long words are shortened, so that the next
+ * step stays. Control characters, which a path may contain, are escaped, so that the text stays one
+ * line. */
 void explanation_set(struct explanation *explanation, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 void explanation_vset(struct explanation *explanation, const char *format, va_list arguments)

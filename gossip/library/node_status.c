@@ -68,3 +68,8 @@ struct node_status node_status(struct gossip *gossip)
     gap_progress(node, &status.transfer_values, &status.transfer_bytes);
     return status;
 }
+
+enum push_limit host_push_limit(const struct gossip *gossip)
+{
+    return spread_limit(gossip->node);
+}

@@ -54,4 +54,7 @@ struct node_status {
 
 struct node_status node_status(struct gossip *gossip);
 
+/* One of its fields, for each turn. */
+enum push_limit host_push_limit(const struct gossip *gossip);
+
 #endif

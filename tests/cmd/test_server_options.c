@@ -8,6 +8,7 @@
 #include <cmocka.h>
 #include <fcntl.h>
 #include <ftw.h>
+#include <pthread.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
@@ -15,6 +16,7 @@
 #include <sys/un.h>
 
 #include "cmd/server/server.h"
+#include "gossip/directory.h"
 #include "gossip/library/node_status.h"
 #include "gossip/library/service.h"
 #include "gossip/membership.h"
@@ -66,6 +68,26 @@ static void test_options_reach_the_node(void **)
     assert_int_equal(options->absent_ms, 60 * MINUTE_MS);
 }
 
+static void *let_go(void *directory)
+{
+    nanosleep(&(struct timespec){.tv_nsec = 50'000'000}, nullptr);
+    gossip_directory_close(directory);
+    return nullptr;
+}
+
+static void test_a_wait_for_the_store_leaves_the_warning(void **)
+{
+    struct gossip_directory_options options = {.size = sizeof(options), .listen = "127.0.0.1:0"};
+    struct gossip_directory *directory;
+    pthread_t thread;
+
+    assert_int_equal(gossip_directory_open("a", &options, nullptr, 0, &directory), GOSSIP_OK);
+    assert_int_equal(pthread_create(&thread, nullptr, let_go, directory), 0);
+    assert_int_equal(start("--period 1s --period 2s"), GOSSIP_OK);
+    pthread_join(thread, nullptr);
+    assert_non_null(strstr(why, "--period takes one value"));
+}
+
 static void test_new_node_replaces_no_file(void **)
 {
     static const char *const names[] = {"b/node.key", "b/store.db", "b/cluster.key",
@@ -115,6 +137,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_unsafe_options_are_refused, enter, leave),
         cmocka_unit_test_setup_teardown(test_options_reach_the_node, enter, leave),
         cmocka_unit_test_setup_teardown(test_new_node_replaces_no_file, enter, leave),
+        cmocka_unit_test_setup_teardown(test_a_wait_for_the_store_leaves_the_warning, enter, leave),
         cmocka_unit_test_setup_teardown(test_writer_is_answered_at_the_end, enter, leave),
         cmocka_unit_test_setup_teardown(test_node_that_has_failed_shows_nothing, enter, leave),
     };

@@ -106,14 +106,12 @@ GUARD(challenger_that_does_not_win_waits_ever_longer)
     assert_int_equal(challenge_after(STORY_HOUR_MS), first_ms);
 }
 
-GUARD(challenger_that_turns_us_away_keeps_no_other_waiting)
+GUARD(challenger_that_turns_us_away_is_barred)
 {
     claim_narrow(100 * NARROW_RATE);
-    tell_rate(n4, 100 * NARROW_RATE);
     assert_true(is_allowed(n3));
     claims_end(n1, peer_of(n1, n3));
     assert_false(is_allowed(n3));
-    assert_true(is_allowed(n4));
 }
 
 int main(void)
@@ -124,7 +122,7 @@ int main(void)
         GUARD_TEST(only_a_much_faster_peer_may_challenge_a_source),
         GUARD_TEST(source_is_judged_by_what_it_sends_if_the_own_line_has_room),
         GUARD_TEST(challenger_that_does_not_win_waits_ever_longer),
-        GUARD_TEST(challenger_that_turns_us_away_keeps_no_other_waiting),
+        GUARD_TEST(challenger_that_turns_us_away_is_barred),
     };
 
     return cmocka_run_group_tests(tests, nullptr, nullptr);

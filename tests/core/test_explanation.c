@@ -11,8 +11,10 @@ static void test_it_stays_one_line(void **)
 
     assert_int_equal(explain(&explanation, -3, "cannot open %s", "a\nb\033[2J"), -3);
     assert_string_equal(explanation.text, "cannot open a\\x0ab\\x1b[2J");
+    explanation_set(&explanation, "%s", "b\xc3\xa4r\xc2\x9b");
+    assert_string_equal(explanation.text, "b\xc3\xa4r??");
     explanation_add(&explanation, "try again");
-    assert_string_equal(explanation.text, "cannot open a\\x0ab\\x1b[2J; try again");
+    assert_string_equal(explanation.text, "b\xc3\xa4r??; try again");
 }
 
 static void test_many_controls_fit(void **)
@@ -26,7 +28,6 @@ static void test_many_controls_fit(void **)
     assert_string_equal(strchr(explanation.text, ';'), "; name another");
 }
 
-/* The end of a long word may be the end of a secret, which nothing would mask. */
 static void test_a_long_path_leaves_the_next_step(void **)
 {
     static char path[3 * PATH_MAX];
@@ -34,13 +35,12 @@ static void test_a_long_path_leaves_the_next_step(void **)
 
     for (size_t length = 1000; length < sizeof(path); length += 97) {
         memset(path, 'p', length);
-        path[length - 1] = 'Z';
-        explanation_set(&explanation, "cannot open %s: no such file; name another", path);
-        assert_memory_equal(explanation.text, "cannot open ppp", 15);
-        assert_string_equal(strrchr(explanation.text, ' ') - 19, " no such file; name another");
-        assert_true((strchr(explanation.text, 'Z') == nullptr) ==
-                    (strstr(explanation.text, " ... ") != nullptr));
-        assert_true(length > 4000 || strstr(explanation.text, path) != nullptr);
+        explanation_set(&explanation, "there is no %s; `gossip init --dir %s` makes one", path,
+                        path);
+        assert_memory_equal(explanation.text, "there is no ppp", 15);
+        assert_non_null(strstr(explanation.text, " `gossip init --dir ppp"));
+        assert_string_equal(strrchr(explanation.text, ' ') - 6, " makes one");
+        assert_true((strstr(explanation.text, "p...") == nullptr) == (length < 2030));
     }
 }
 

@@ -40,6 +40,26 @@ GUARD(only_a_peer_that_hears_a_missed_node_gets_the_list)
     }
 }
 
+GUARD(member_that_is_back_is_struck_from_the_lists)
+{
+    enum { STRUCK, VOUCHED_FOR, NOT_RESTARTED, AMONG_FEW, CASES };
+
+    for (int kind = 0; is_case(kind, CASES); kind++) {
+        size_t count;
+
+        halt(3);
+        note_list(1000, 1);
+        peer_of(n1, n3)->state = GOSSIP_PEER_SILENT;
+        peer_of(n1, n3)->presence.vouched_ms = kind == VOUCHED_FOR ? n1->now_ms : 0;
+        count = n1->peers.current_count;
+        n1->peers.current_count = PUSHED_TO_ALL + (kind != AMONG_FEW);
+        neighbours_note_alive(n1, peer_of(n1, n3), kind != NOT_RESTARTED);
+        n1->peers.current_count = count;
+        assert_int_equal(presence_peer_hears(&peer_of(n1, n2)->spread, n3->identity->node),
+                         kind == STRUCK);
+    }
+}
+
 GUARD(quiet_node_that_a_peer_misses_is_asked_at_once)
 {
     halt(3);
@@ -168,6 +188,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         GUARD_TEST(list_counts_only_from_a_later_box),
         GUARD_TEST(only_a_peer_that_hears_a_missed_node_gets_the_list),
+        GUARD_TEST(member_that_is_back_is_struck_from_the_lists),
         GUARD_TEST(quiet_node_that_a_peer_misses_is_asked_at_once),
         GUARD_TEST(gateway_is_asked_if_a_peer_misses_a_node_that_is_left_to_it),
         GUARD_TEST(peer_that_relies_on_our_reports_is_told_of_a_loss),

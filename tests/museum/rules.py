@@ -29,7 +29,8 @@ EARNS = {
     "CLEARING": ("latency", 1.25), "QUICKER": ("latency", 2), "REVISITS": ("bytes", 1.05), "SOURCES": ("convergence", 1.2), "LEANING": ("convergence", 3),
     "SLOW_LEAVING": ("convergence", 1.5), "EXCUSES": ("convergence", 1.5),
     "WIDE_START": ("convergence", 1.2), "WRITER_PATHS": ("wait", 1.5), "KEEPALIVES": ("latency", 3),
-    "BARE_REQUESTS": ("later bytes", 1.2),
+    "SLOW_RACES": ("convergence", 1.1), "STRIKING": ("later bytes", 1.05), "WITHHOLDING": ("later bytes", 1.05),
+    "ADJACENT": ("convergence", 1.1), "BARE_REQUESTS": ("later bytes", 1.2),
 }
 
 

@@ -41,7 +41,7 @@ class Agreement(MembersFixture):
             states[output] = {member["name"]: member["shown_as"] for member in others}
             lacks[output] = {member["name"]: member["lacks"] for member in others}
         metrics = self.request(name, "/metrics")
-        lacks["metrics"] = {member: int(count) for member, count in
+        lacks["metrics"] = dict.fromkeys(lacks["peers"]) | {member: int(count) for member, count in
                             re.findall(r'gossip_member_lacks_events\{member="(\w+)".*\} (\d+)', metrics)}
         return states, lacks, int(re.search(r'gossip_members\{state="unheard"\} (\d+)', metrics)[1])
 
@@ -92,6 +92,18 @@ class Agreement(MembersFixture):
         self.all_have("a", ["x"])
         self.running["b"].end(signal.SIGKILL)
         self.expect("a", b=("unheard", 0))
+
+    def test_after_a_restart_of_all(self):
+        for name in "bc":
+            self.add(name)
+        self.do("b", "publish", "x", "--received-by", "2")
+        self.do("a", "publish", "y", "--received-by", "2")
+        for name in "bca":
+            self.down(name)
+        self.up("a")
+        self.expect("a", b=("unheard", 1), c=("unheard", None))
+        heading, *rows = self.do("a", "peers").splitlines()[:3]
+        self.assertEqual([row.rindex(" ") + 1 for row in rows], [heading.index("VERSION")] * 2)
 
 
 if __name__ == "__main__":

@@ -17,6 +17,7 @@
 #include "gossip/base/explanation.h"
 #include "gossip/base/hex.h"
 #include "gossip/library/admin/evict.h"
+#include "gossip/library/admin/member_lag.h"
 #include "gossip/library/admin/member_status.h"
 #include "gossip/library/node_status.h"
 #include "gossip/library/read.h"
@@ -385,7 +386,7 @@ int plain_peers(const struct subject *subject, bool is_narrow, struct text *ret_
     };
     size_t count = gossip_peer_count(subject->gossip);
     struct widths widths = {strlen("NAME"), strlen("unknown"), is_narrow, false};
-    struct gossip_member member;
+    struct member_lag lag;
     struct gossip_peer peer;
     size_t former = subject_count_folded(subject, FORMER_SHOWN);
     size_t replaced = 0;
@@ -403,7 +404,9 @@ int plain_peers(const struct subject *subject, bool is_narrow, struct text *ret_
         if (strlen(peer_name(subject, &peer, is_narrow)) > widths.name)
             widths.name = strlen(peer_name(subject, &peer, is_narrow));
         widths.has_fork |= is_narrow && strcmp(subject_standing(subject, peer.key), "forked") == 0;
-        if (!is_narrow && subject_member(subject, i, &member) && member.hold == GOSSIP_HOLD_LACKS)
+        if (!is_narrow && member_status(subject->gossip, i).takes_part &&
+            member_lag(subject->gossip, i, false, &lag) == GOSSIP_OK && lag.is_known &&
+            lag.lacks > 0)
             widths.lacks = strlen("1000 since 2026-01-02T03:04:05.678Z");
     }
     add_row(headings, widths, subject->colour, ret_text);

@@ -99,7 +99,7 @@ static const char *why_unanswered(const struct subject *subject, const struct me
 static int explain_peer(const struct lag_update *update, size_t index,
                         const struct member_status *status, struct lag *lag)
 {
-    int error = member_lag(update->subject->gossip, index, AGE_ROUGH, &lag->measured);
+    int error = member_lag(update->subject->gossip, index, true, &lag->measured);
 
     if (error < 0)
         return error;

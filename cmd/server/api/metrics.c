@@ -198,10 +198,10 @@ static void add_lags(const struct subject *subject, const char *name, struct tex
         struct member_lag lag;
         size_t place = count;
 
-        if (member.is_self || member.state != GOSSIP_MEMBER_ACTIVE)
+        if (member.is_self || member.state != GOSSIP_MEMBER_ACTIVE ||
+            member_lag(subject->gossip, i, false, &lag) < 0 || !lag.is_known)
             continue;
-        if (member_lag(subject->gossip, i, AGE_NONE, &lag) == GOSSIP_OK)
-            member.lacks = lag.lacks; /* Else its receipts must do. */
+        member.lacks = lag.lacks;
         for (; place > 0 && worst[place - 1].lacks < member.lacks; place--)
             worst[place] = worst[place - 1];
         worst[place] = member;
@@ -358,7 +358,7 @@ static void add_all(struct api *api, const struct subject *subject, const struct
          "1 while this node writes more than the budget lets its peers take.",
          .value = node_status(subject->gossip).outruns_budget},
         {"gossip_member_lacks_events",
-         "Events here that a member has not confirmed, for the ten that lack most.",
+         "Events here that a member is not known to have, for the ten that lack most.",
          .add = add_lags},
         {"gossip_peer_round_trip_seconds", "How long a peer takes to answer, for the ten slowest.",
          .add = add_round_trips},

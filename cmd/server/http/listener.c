@@ -102,8 +102,10 @@ int listener_replace(const struct directory *directory, bool is_shared, int sock
     if (error < 0)
         return error;
     if (dup3(fresh, socket, O_CLOEXEC) < 0) {
+        error = explain_given(explanation, "cannot replace the socket in", directory->path,
+                              "restart the node");
         listener_close(directory, fresh);
-        return GOSSIP_ERR_IO;
+        return error;
     }
     close(fresh);
     return GOSSIP_OK;

@@ -7,7 +7,7 @@
 #include "cmd/base/directory.h"
 #include "gossip/base/explanation.h"
 
-/* INVALID, with a complaint, if something else has the socket's name. */
+/* INVALID if something else has the socket's name. */
 int listener_check(const struct directory *directory, struct explanation *explanation);
 
 /* Makes the socket with mode 0600, or if is_shared 0660 and the directory's group, and replaces one

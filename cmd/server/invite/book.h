@@ -37,7 +37,7 @@ struct invite_book {
     bool is_unsaved; /* The file still has an invitation that was taken back. */
 };
 
-/* Reads the directory's file, if there is one. directory is lent. Prints an error. */
+/* Reads the directory's file, if there is one. directory is lent. */
 int book_read(const struct directory *directory, struct invite_book *ret_book,
               struct explanation *explanation);
 

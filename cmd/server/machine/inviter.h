@@ -12,7 +12,7 @@
 struct inviter;
 
 /* Reads the directory's invitations, and replaces *transport by one that wraps it. Closing that one
- * also frees *ret_inviter. directory and identity are lent until then. Prints an error. */
+ * also frees *ret_inviter. directory and identity are lent until then. */
 int inviter_open(const struct directory *directory, const struct gossip_identity *identity,
                  struct gossip_transport **transport, struct inviter **ret_inviter,
                  struct explanation *explanation);

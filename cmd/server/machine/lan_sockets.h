@@ -9,7 +9,7 @@
 #include "cmd/server/node/lan.h"
 #include "gossip/base/explanation.h"
 
-/* For a node that listens at bound. Prints an error: INVALID (it listens on loopback), IN_USE, IO,
+/* For a node that listens at bound. INVALID (it listens on loopback), IN_USE, IO,
  * NOMEM. Close *ret_medium in either case; NULL is allowed. */
 int lan_sockets_open(const struct gossip_address *bound, struct lan_medium **ret_medium,
                      struct explanation *explanation);

@@ -165,7 +165,7 @@ static void write_line(const struct verbose *verbose, const struct names *names,
 
 static void write_push_limit(struct verbose *verbose)
 {
-    enum push_limit limit = node_status(verbose->gossip).push_limit;
+    enum push_limit limit = host_push_limit(verbose->gossip);
 
     if (limit == verbose->push_limit)
         return;

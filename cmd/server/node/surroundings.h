@@ -31,7 +31,7 @@ struct surroundings {
                                             const struct gossip_address *addresses, size_t count);
 };
 
-/* Prints an error: NOMEM, IO. Close *ret_around in either case; NULL is allowed. */
+/* NOMEM, IO. Close *ret_around in either case; NULL is allowed. */
 int surroundings_open(struct surroundings **ret_around, struct explanation *explanation);
 void surroundings_close(struct surroundings *around);
 

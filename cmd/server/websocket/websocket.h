@@ -15,7 +15,7 @@
 struct websocket;
 
 /* Replaces *transport by one that wraps it, and that owns *ret_websocket. Takes listener over, also
- * after an error; -1: there is none. Prints NOMEM. */
+ * after an error; -1: there is none. NOMEM. */
 int websocket_open(int listener, struct gossip_transport **transport,
                    struct websocket **ret_websocket, struct explanation *explanation);
 

@@ -13,7 +13,7 @@
 
 /* One look reads the newest event of at most so many authors. The next one goes on. */
 constexpr int CLOCKS_MAX = 64;
-/* Up to so many pairs of a member and an author, a rough age is exact. */
+/* Up to so many pairs of a member and an author, the age is exact. */
 constexpr int AGES_MAX = 256;
 
 void newest_clocks_clear(struct newest_clocks *newest)
@@ -108,7 +108,7 @@ static int read_oldest(struct gossip_node *node, const struct gossip_vclock *has
     return error < 0 ? error : GOSSIP_OK;
 }
 
-int member_lag(struct gossip *gossip, size_t index, enum lag_age age, struct member_lag *ret_lag)
+int member_lag(struct gossip *gossip, size_t index, bool wants_age, struct member_lag *ret_lag)
 {
     struct gossip_node *node = gossip->node;
     struct member_lag lag = {.since_ms = UINT64_MAX};
@@ -131,8 +131,8 @@ int member_lag(struct gossip *gossip, size_t index, enum lag_age age, struct mem
         }
     }
     lag.is_known = error >= 0 && (node->peers.items[index]->holdings.is_known || has.count > 0);
-    if (lag.is_known && lag.lacks > 0 && age != AGE_NONE)
-        error = age == AGE_ROUGH && node->peers.count * node->authors.count > AGES_MAX
+    if (lag.is_known && lag.lacks > 0 && wants_age)
+        error = node->peers.count * node->authors.count > AGES_MAX
                     ? read_oldest(node, &has, most_lacked, 1, &lag.since_ms)
                     : read_oldest(node, &has, 0, node->authors.count, &lag.since_ms);
     gossip_vclock_clear(&has);

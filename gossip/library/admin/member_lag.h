@@ -22,12 +22,9 @@ struct member_lag {
     uint64_t since_ms; /* When the oldest of them that is not pruned was written; or UINT64_MAX. */
 };
 
-/* An exact age takes one read for each author of which the member lacks events. In a large
- * cluster, a rough one looks only at the author of which it lacks the most. */
-enum lag_age { AGE_NONE, AGE_ROUGH, AGE_EXACT };
-
-/* index is that of a peer. It asks nobody. DAMAGED, IO, NOMEM. */
-int member_lag(struct gossip *gossip, size_t index, enum lag_age age, struct member_lag *ret_lag);
+/* index is that of a peer. It asks nobody. The age takes a read for each author, so in a large
+ * cluster it is only that of the author of which the member lacks the most. DAMAGED, IO, NOMEM. */
+int member_lag(struct gossip *gossip, size_t index, bool wants_age, struct member_lag *ret_lag);
 
 void newest_clocks_clear(struct newest_clocks *newest);
 

@@ -25,7 +25,7 @@ int ways_work(struct gossip *gossip);
 /* This machine may have moved: all ways are worth a try again. */
 void ways_restart(struct gossip *gossip);
 
-/* Sets the ways to the inviter (admin/ways.h). key is the inviter's, or NULL if it is not known. An
+/* Sets the ways to the inviter. key is the inviter's, or NULL if it is not known. An
  * address that was a way before keeps its pace. NOMEM. */
 int ways_set(struct gossip *gossip, const uint8_t *key, const struct gossip_address *addresses,
              size_t count);

@@ -184,7 +184,7 @@ int greet_proven(struct gossip_node *node, uint32_t number, const struct gossip_
     nat_note_greeting(peer);
     peer_note_heard(peer, node->now_ms);
     if (peer->state != GOSSIP_PEER_ALIVE) {
-        neighbours_note_alive(node);
+        neighbours_note_alive(node, peer, has_restarted);
         peer_note_alive(&node->peers, peer, node->now_ms);
     }
     peer_stir(&node->peers, peer);

@@ -46,6 +46,10 @@ bool light_suits(const struct gossip_node *node, uint64_t bytes);
 void light_note_push(struct gossip_node *node, const struct peer *source,
                      const uint8_t *author_key);
 
+/* We have had to pull small events from source. The adjacent peers in the ring may lack them too,
+ * and behind NATs no other path may be open. So they learn of them at once. */
+void light_note_missed(struct gossip_node *node, uint32_t source);
+
 /* Whether light pushes may explain a difference from peer that an exchange shows now. */
 bool light_is_under_way(const struct gossip_node *node, const struct peer *peer);
 

@@ -280,7 +280,7 @@ int subject_peer(const struct subject *subject, size_t index, struct shown_peer 
     int error = check_readable(subject->gossip);
 
     if (error >= 0 && shown.status.takes_part)
-        error = member_lag(subject->gossip, index, AGE_EXACT, &lag);
+        error = member_lag(subject->gossip, index, true, &lag);
     if (error < 0)
         return error;
     shown.lacks = lag.is_known ? lag.lacks : UINT64_MAX;
