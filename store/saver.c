@@ -53,7 +53,9 @@ static int saver_write(struct gossip_saver *base, const uint8_t *bytes, size_t s
     struct file_saver *saver = (struct file_saver *)base;
     int error = saver->file == nullptr ? begin(saver) : GOSSIP_OK;
 
-    return error < 0 || fwrite(bytes, 1, size, saver->file) == size ? error : file_error(errno);
+    if (saver->file == nullptr)
+        return error;
+    return fwrite(bytes, 1, size, saver->file) == size ? GOSSIP_OK : file_error(errno);
 }
 
 /* A restored machine may show a time again, so the name must not be taken. */

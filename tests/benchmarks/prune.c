@@ -65,9 +65,13 @@ static double number_in(const char *path, const char *label)
     FILE *file = fopen(path, "re");
     char text[256] = "";
     const char *found;
+    size_t size = 0;
 
-    require_system(
-        file != nullptr && fread(text, 1, sizeof(text) - 1, file) > 0 && fclose(file) == 0, path);
+    if (file != nullptr) {
+        size = fread(text, 1, sizeof(text) - 1, file);
+        fclose(file);
+    }
+    require_system(size > 0, path);
     found = strstr(text, label);
     require(found == nullptr ? GOSSIP_ERR_NOT_FOUND : GOSSIP_OK, path);
     return found == nullptr ? 0 : strtod(found + strlen(label), nullptr);

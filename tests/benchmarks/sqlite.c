@@ -84,12 +84,12 @@ static void write_rows(unsigned long rows, unsigned long batch)
 
             sqlite3_bind_int64(event, 1, (sqlite3_int64)row);
             bind_bytes(event, 2, GOSSIP_HASH_SIZE + (is_sealed ? GOSSIP_SIGNATURE_SIZE : 0));
-            sqlite3_bind_int64(event, 4, rand());
+            sqlite3_bind_int64(event, 4, random());
             run(event);
             if (row % GOSSIP_CHECKPOINT_EVERY != 0)
                 continue;
             sqlite3_bind_int64(context, 1, (sqlite3_int64)row);
-            sqlite3_bind_int64(context, 3, rand());
+            sqlite3_bind_int64(context, 3, random());
             run(context);
         }
         row = end;

@@ -95,9 +95,12 @@ static double peak_mib(void)
     char line[256] = "";
 
     require_system(status != nullptr, "/proc/self/status");
-    while (strncmp(line, name, strlen(name)) != 0)
-        require_system(fgets(line, sizeof(line), status) != nullptr, name);
+    if (status == nullptr)
+        return 0;
+    while (strncmp(line, name, strlen(name)) != 0 && fgets(line, sizeof(line), status) != nullptr)
+        continue;
     fclose(status);
+    require_system(strncmp(line, name, strlen(name)) == 0, name);
     return strtod(line + strlen(name), nullptr) / 1024;
 }
 

@@ -108,7 +108,7 @@ void rogue_give_page(struct rogue *rogue, unsigned node, struct reader ask)
     uint8_t hash[PAGE_HASH_SIZE];
     struct writer whole = {};
     struct writer page = {};
-    struct query query = {};
+    struct query query = {0};
 
     read_bytes(&ask, 2 + 8); /* It sends all chunks, whichever are wanted. */
     if (!ask.failed && query_read(ask.data + ask.offset, ask.size - ask.offset, &query)) {

@@ -4,6 +4,7 @@
  */
 #include "gossip/server.h"
 
+#include <assert.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -161,7 +162,7 @@ static int read_file(void *file, void *buffer, size_t size)
 
 static FILE *rewound(FILE *file)
 {
-    rewind(file);
+    assert_int_equal(fseek(file, 0, SEEK_SET), 0);
     return file;
 }
 
@@ -177,6 +178,7 @@ static void test_archives(void **)
     assert_int_equal(gossip_export_next(export, nullptr, nullptr), 1);
     gossip_export_close(export);
     assert_int_equal(gossip_export_open(node, -1, &export), GOSSIP_OK);
+    assert(file != nullptr);
     while (gossip_export_next(export, &bytes, &size) == 1)
         assert_int_equal(fwrite(bytes, 1, size, file), size);
     gossip_export_close(export);

@@ -3,6 +3,7 @@
  */
 #include "gossip/gossip.h"
 
+#include <assert.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -146,8 +147,10 @@ static void test_archive_of_a_growing_cluster(void **state)
     meet(place, 1, AT_FIRST);
     assert_int_equal(gossip_export_open(place->gossip, GOSSIP_ALL_AUTHORS, &export), GOSSIP_OK);
     while ((result = gossip_export_next(export, &part, &size)) == 1) {
-        bytes.data = realloc(bytes.data, bytes.size + size);
-        assert_non_null(bytes.data);
+        uint8_t *larger = realloc(bytes.data, bytes.size + size);
+
+        assert(larger != nullptr);
+        bytes.data = larger;
         memcpy(bytes.data + bytes.size, part, size);
         bytes.size += size;
         meet(place, members + 1, members + MORE);

@@ -28,6 +28,7 @@ static int descriptors;
 
 static void shell(const char *command)
 {
+    /* NOLINTNEXTLINE(bugprone-command-processor): the test has written the command. */
     if (system(command) != 0)
         fail_msg("failed: %s", command);
 }

@@ -4,6 +4,7 @@
  */
 #include "gossip/gossip.h"
 
+#include <assert.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -61,7 +62,7 @@ static int make_store(void **)
     gossip_identity_destroy(identity);
     gossip_cluster_destroy(cluster);
     file = fopen(path, "rb");
-    assert_non_null(file);
+    assert(file != nullptr);
     size = fread(bytes, 1, sizeof(bytes), file);
     assert_true(size > 0 && size < sizeof(bytes));
     fclose(file);
@@ -89,7 +90,7 @@ static struct gossip_salvaged salvage_with(gossip_record_visit *visit, void *con
     struct gossip_salvaged found;
     FILE *file = fopen(path, "wb");
 
-    assert_non_null(file);
+    assert(file != nullptr);
     assert_int_equal(fwrite(bytes, 1, size, file), size);
     assert_int_equal(fclose(file), 0);
     assert_int_equal(gossip_sqlite_salvage(path, visit, context, &found), GOSSIP_OK);

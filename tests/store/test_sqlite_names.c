@@ -3,6 +3,7 @@
  */
 #include "tests/store/sqlite_fixture.h"
 
+#include <assert.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -51,7 +52,7 @@ static void closing_rescues_and_spares_the_log_of_another(void **state)
 
     assert_int_equal(unlink(beside(place, "-wal")), 0);
     other = fopen(beside(place, "-wal"), "w");
-    assert_non_null(other);
+    assert(other != nullptr);
     assert_true(fputs("theirs", other) >= 0 && fclose(other) == 0);
     close_store(store);
     assert_int_equal(size_of(beside(place, "-wal")), 6);

@@ -72,7 +72,7 @@ UNCHECKED static struct header *take(size_t steps)
     if (pool.used + size + STEP > POOL_SIZE)
         return nullptr;
     ASAN_POISON_MEMORY_REGION(pool.bytes + pool.used, size + STEP);
-    header = (struct header *)(void *)(pool.bytes + pool.used + STEP) - 1;
+    header = (struct header *)(pool.bytes + pool.used + STEP) - 1;
     pool.used += size;
     return header;
 }

@@ -1,4 +1,5 @@
 /* AddressSanitizer still finds mistakes with SQLite's memory when it comes from sqlite_pool.c. */
+#include <assert.h>
 #include <setjmp.h>
 #include <sqlite3.h>
 #include <stdarg.h>
@@ -63,7 +64,7 @@ static bool ends_well(void (*use)(char *block), char *ret_report, size_t size)
     int status;
     pid_t child;
 
-    assert_non_null(report);
+    assert(report != nullptr);
     fflush(nullptr);
     child = fork();
     assert_true(child >= 0);
@@ -73,7 +74,7 @@ static bool ends_well(void (*use)(char *block), char *ret_report, size_t size)
         exit(EXIT_SUCCESS);
     }
     assert_int_equal(waitpid(child, &status, 0), child);
-    rewind(report);
+    assert_int_equal(fseek(report, 0, SEEK_SET), 0);
     ret_report[fread(ret_report, 1, size - 1, report)] = '\0';
     fclose(report);
     return status == 0;

@@ -45,6 +45,7 @@ static struct traffic traffic_of(pid_t pid)
     file = fopen(text, "re");
     if (!file)
         return traffic;
+    /* NOLINTNEXTLINE(clang-analyzer-unix.BlockInCriticalSection): /proc does not block. */
     while (fgets(text, sizeof(text), file)) {
         if (strncmp(text, "rchar:", 6) == 0)
             traffic.read = strtoull(text + 6, nullptr, 10);

@@ -48,8 +48,7 @@ void own_addresses_open(struct own_addresses *ret_addresses)
                                  .nl_groups = RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR};
     int events = socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, NETLINK_ROUTE);
 
-    if (events >= 0 &&
-        bind(events, (const struct sockaddr *)(const void *)&groups, sizeof(groups)) < 0) {
+    if (events >= 0 && bind(events, (const struct sockaddr *)&groups, sizeof(groups)) < 0) {
         close(events);
         events = -1;
     }

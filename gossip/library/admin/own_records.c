@@ -66,7 +66,7 @@ struct gossip_signed host_record(const struct gossip *gossip, const uint8_t id[G
     const struct signed_record *record = records_find(&gossip->node->records, id);
 
     if (record == nullptr)
-        return (struct gossip_signed){};
+        return (struct gossip_signed){0};
     return (struct gossip_signed){record->type, record->id, record->bytes, record->size};
 }
 

@@ -21,7 +21,7 @@ int floor_export_find_dropped(struct gossip_node *node, const struct take *take,
     struct place place;
 
     if (result >= 0)
-        *query = (struct query){};
+        *query = (struct query){0};
     while (result >= 0 && page_next(&items, &item)) {
         if (item.kind == PAGE_NEXT && !query_read(item.bytes, item.size, query))
             result = GOSSIP_ERR_DAMAGED;

@@ -465,7 +465,7 @@ static int read_page(struct gossip_node *node, struct gap *gap)
     struct reader page = {gap->fetch.bytes, gap->fetch.size, 0, false};
     enum query_kind kind = gap->fetch.query.kind;
     struct page_item item = {};
-    struct query next = {};
+    struct query next = {0};
     struct writer unpacked = {};
     size_t size = page.size; /* With all items unpacked. */
     uint64_t pause_ms = 0;
