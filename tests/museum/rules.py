@@ -17,8 +17,8 @@ from pathlib import Path
 
 SEEDS = 1, 2, 3
 # Without the first rule, another datagram often opens the path by chance, so only some seeds show the loss.
-# The gain of the second one varies much from seed to seed.
-MORE_SEEDS = {"KEEPALIVES": range(1, 21), "CLEARING": range(1, 21)}
+# The gain of the others varies much from seed to seed.
+MORE_SEEDS = {"KEEPALIVES": range(1, 21), "CLEARING": range(1, 21), "WARM_UP": range(1, 21)}
 # For each rule: the figure, and by what factor it must at least be worse. The time is virtual, so every machine agrees.
 EARNS = {
     "SEEKING": ("convergence", 3), "SLOTS": ("convergence", 2), "FORWARDERS": ("latency", 5), "GAUGE": ("latency", 2),
