@@ -47,11 +47,32 @@ static void test_many_keys_are_remembered_after_one_reading(void **)
     free(soles.slots);
 }
 
+static void test_a_floor_or_a_cut_clears_it(void **)
+{
+    static struct gossip_node node = {.delivery = 10};
+    static struct author author = {.stored = {.have = 5, .cut = 3}};
+    struct soles soles = {};
+
+    for (int change = 0; change < 4; change++) {
+        note(&node, &soles, 1);
+        assert_int_equal(soles_find(&node, &soles, "k1").delivery, 2);
+        node.floor.marks.taken += change == 0;
+        node.floor.marks.found += change == 1;
+        node.authors.cut = change >= 2 ? &author : nullptr;
+        author.stored.cut -= change == 3;
+        assert_int_equal(soles_find(&node, &soles, "k1").delivery, 0);
+        note(&node, &soles, 2);
+        assert_int_equal(soles_find(&node, &soles, "k1").delivery, 0);
+    }
+    free(soles.slots);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_few_keys_among_many_events),
         cmocka_unit_test(test_many_keys_are_remembered_after_one_reading),
+        cmocka_unit_test(test_a_floor_or_a_cut_clears_it),
     };
 
     return cmocka_run_group_tests(tests, nullptr, nullptr);
