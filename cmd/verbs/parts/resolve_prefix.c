@@ -16,6 +16,8 @@
 
 /* A page ends early if its values take more. */
 constexpr size_t PAGE_BYTES = 16 << 20;
+/* Before each page, the node brings its list of conflicts up to date. */
+constexpr size_t PAGE_KEYS = 16384;
 constexpr size_t FIRST_PAGE_KEYS = 64;
 /* If a command fails for so many keys before its first success, the fault is its own. */
 constexpr uint64_t FIRST_FAILURES_MAX = 10;
@@ -277,8 +279,7 @@ enum exit_code resolve_prefix(struct merging *merging, const char *prefix)
     for (bool goes_on = true; goes_on && code == EXIT_OK;) {
         code = settle_page(&settling);
         goes_on = settling.count == settling.limit || settling.bytes > PAGE_BYTES;
-        settling.limit =
-            least(BATCHER_ROWS_MAX, 1 + settling.count * PAGE_BYTES / (1 + settling.bytes));
+        settling.limit = least(PAGE_KEYS, 1 + settling.count * PAGE_BYTES / (1 + settling.bytes));
     }
     ticker_stop();
     if (code == EXIT_OK || settling.batcher.written > 0)

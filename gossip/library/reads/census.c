@@ -17,6 +17,11 @@ constexpr uint64_t EVENTS_ALWAYS_FOLLOWED = 1024;
 /* Beyond this, a listing finds the conflicts by reading all keys. */
 constexpr size_t CONFLICT_BYTES_MAX = SHIPPED_OR_SMALL(8 << 20, 128);
 
+struct conflict {
+    bool has_several; /* Else it has one value, beside a delete. */
+    char key[];
+};
+
 struct census {
     bool has_count;
     struct census_count count;
@@ -29,7 +34,7 @@ struct census {
     uint64_t followed; /* The last event that it has looked at. */
     bool is_rough;     /* Pruning has made it read some keys as of a later moment. */
 
-    char **conflicts; /* Ascending. */
+    struct conflict **conflicts; /* Ascending. */
     size_t conflict_count;
     size_t conflict_capacity;
     size_t conflict_bytes;
@@ -62,37 +67,43 @@ void census_destroy(struct census *census)
     free(census);
 }
 
-/* How many conflicts come before key. */
-static size_t place_of(const struct census *census, const char *key)
+/* Returns the conflict of key, or NULL. ret_place gets how many come before key. */
+static struct conflict *find_conflict(const struct census *census, const char *key,
+                                      size_t *ret_place)
 {
     size_t low = 0;
 
     for (size_t high = census->conflict_count; low < high;) {
         size_t middle = low + (high - low) / 2;
 
-        if (strcmp(census->conflicts[middle], key) < 0)
+        if (strcmp(census->conflicts[middle]->key, key) < 0)
             low = middle + 1;
         else
             high = middle;
     }
-    return low;
+    *ret_place = low;
+    return low < census->conflict_count && strcmp(census->conflicts[low]->key, key) == 0
+               ? census->conflicts[low]
+               : nullptr;
 }
 
-static void add_conflict(struct census *census, size_t place, const char *key)
+static struct conflict *add_conflict(struct census *census, size_t place, const char *key)
 {
-    char **items = array_reserve(census->conflicts, &census->conflict_capacity,
-                                 census->conflict_count + 1, sizeof(char *));
-    char *copy = nullptr;
+    struct conflict **items = array_reserve(census->conflicts, &census->conflict_capacity,
+                                            census->conflict_count + 1, sizeof(struct conflict *));
+    struct conflict *conflict = nullptr;
 
     census->conflicts = items != nullptr ? items : census->conflicts;
     census->conflict_bytes += strlen(key) + 3 * sizeof(char *);
     if (items == nullptr || census->conflict_bytes > CONFLICT_BYTES_MAX ||
-        (copy = malloc(strlen(key) + 1)) == nullptr) {
+        (conflict = malloc(sizeof(*conflict) + strlen(key) + 1)) == nullptr) {
         forget_conflicts(census);
-        return;
+        return nullptr;
     }
-    memmove(items + place + 1, items + place, (census->conflict_count++ - place) * sizeof(char *));
-    items[place] = memcpy(copy, key, strlen(key) + 1);
+    memmove(items + place + 1, items + place,
+            (census->conflict_count++ - place) * sizeof(struct conflict *));
+    memcpy(conflict->key, key, strlen(key) + 1);
+    return items[place] = conflict;
 }
 
 /* Counts the key at which census->now stands. */
@@ -101,18 +112,20 @@ static void count_key(struct census *census)
     const char *key = values_rewind(census->now);
     size_t count = values_count(census->now);
     bool is_conflict = count > 1 || (count > 0 && values_have_delete(census->now));
-    size_t place = place_of(census, key);
-    bool is_known = place < census->conflict_count && strcmp(census->conflicts[place], key) == 0;
+    size_t place;
+    struct conflict *known = find_conflict(census, key, &place);
 
     census->so_far.keys += count > 0;
     census->so_far.conflicts += count > 1;
-    if (is_conflict && !is_known && census->has_all_conflicts) {
-        add_conflict(census, place, key);
-    } else if (is_known && !is_conflict) {
+    if (is_conflict && known == nullptr && census->has_all_conflicts)
+        known = add_conflict(census, place, key);
+    if (known != nullptr && is_conflict) {
+        known->has_several = count > 1;
+    } else if (known != nullptr) {
         census->conflict_bytes -= strlen(key) + 3 * sizeof(char *);
-        free(census->conflicts[place]);
+        free(known);
         memmove(census->conflicts + place, census->conflicts + place + 1,
-                (--census->conflict_count - place) * sizeof(char *));
+                (--census->conflict_count - place) * sizeof(struct conflict *));
     }
 }
 
@@ -173,13 +186,17 @@ static int note_written(void *context, const struct gossip_record *record)
 /* A key that was written several times is counted at its last event. */
 static int count_again(struct census *census, const char *key, uint64_t delivery)
 {
+    size_t place;
+    const struct conflict *known = find_conflict(census, key, &place);
     int error = values_go_to(census->now, key, 0);
+    size_t before;
 
     if (error < 0 || values_last_delivery(census->now) != delivery ||
-        (error = values_go_to(census->before, key, 0)) < 0)
+        (known == nullptr && (error = values_go_to(census->before, key, 0)) < 0))
         return error;
-    census->so_far.keys -= values_count(census->before) > 0;
-    census->so_far.conflicts -= values_count(census->before) > 1;
+    before = known == nullptr ? values_count(census->before) : known->has_several ? 2 : 1;
+    census->so_far.keys -= before > 0;
+    census->so_far.conflicts -= before > 1;
     count_key(census);
     return GOSSIP_OK;
 }
@@ -302,11 +319,11 @@ bool census_has_conflicts(const struct gossip *gossip, uint64_t delivery)
 const char *census_next_conflict(const struct gossip *gossip, const char *from, bool is_after)
 {
     const struct census *census = gossip->census;
-    size_t place = place_of(census, from);
+    size_t place;
 
-    place +=
-        is_after && place < census->conflict_count && strcmp(census->conflicts[place], from) == 0;
-    return place < census->conflict_count ? census->conflicts[place] : nullptr;
+    if (find_conflict(census, from, &place) != nullptr && is_after)
+        place++;
+    return place < census->conflict_count ? census->conflicts[place]->key : nullptr;
 }
 
 static int count_delete(void *count, const struct gossip_record *record)
