@@ -10,6 +10,7 @@
 #include "cmd/server/node/health/health.h"
 #include "cmd/server/node/health/revocations.h"
 #include "cmd/server/node/health/verdict.h"
+#include "gossip/base/bytes.h"
 #include "gossip/base/hex.h"
 #include "gossip/base/utf8.h"
 #include "gossip/format/identity.h"
@@ -37,8 +38,7 @@ static void put_hlc(struct text *text, uint64_t hlc)
 {
     uint8_t bytes[8];
 
-    for (unsigned i = 0; i < sizeof(bytes); i++)
-        bytes[i] = (uint8_t)(hlc >> (56 - 8 * i));
+    put_fixed(bytes, hlc, sizeof(bytes));
     json_put_hex(text, "hlc", bytes, sizeof(bytes));
 }
 
@@ -179,8 +179,9 @@ static int put_list(struct text *text, const struct names *names, struct gossip_
 
 int json_values(const struct names *names, const char *key, struct gossip_values *values,
                 bool only_newest, const struct gossip_event *base, bool is_base_pruned,
-                bool has_delete, size_t *ret_count, struct text *ret_text)
+                size_t *ret_count, struct text *ret_text)
 {
+    bool has_delete = values_have_delete(values);
     int error;
 
     json_open(ret_text, nullptr);

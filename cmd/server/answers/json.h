@@ -28,7 +28,7 @@ bool json_read_cursor(const char *data, size_t size, struct text *ret_text);
  * Errors as gossip_values_next(); the text is then of no use. */
 int json_values(const struct names *names, const char *key, struct gossip_values *values,
                 bool only_newest, const struct gossip_event *base, bool is_base_pruned,
-                bool has_delete, size_t *ret_count, struct text *ret_text);
+                size_t *ret_count, struct text *ret_text);
 /* As json_open(), with the members that each of those values has. */
 void json_open_value(struct text *text, const char *field, const struct names *names,
                      const struct gossip_value *value);

@@ -16,6 +16,7 @@
 #include "cmd/server/node/health/verdict.h"
 #include "gossip/base/explanation.h"
 #include "gossip/base/hex.h"
+#include "gossip/base/least.h"
 #include "gossip/library/admin/evict.h"
 #include "gossip/library/admin/member_lag.h"
 #include "gossip/library/admin/member_status.h"
@@ -159,67 +160,50 @@ void plain_event(const struct names *names, const struct gossip_event *event, co
     text_add(ret_text, "\n");
 }
 
-static enum colour relation_colour(enum gossip_relation relation)
+static void explain_order(const struct names *names, struct gossip_dot earlier,
+                          struct gossip_dot later, uint64_t seen, struct text *text)
 {
-    switch (relation) {
-    case GOSSIP_CONTESTED:
-        return COLOUR_BAD;
-    case GOSSIP_PRUNED:
-        return COLOUR_UNSURE;
-    default:
-        return COLOUR_HEADING;
+    if (earlier.author == later.author) {
+        text_add(text, "both are of one author, who wrote ");
+        names_add_dot(names, earlier, text);
+        text_add(text, " first");
+        return;
     }
+    text_add(text, "when ");
+    names_add_dot(names, later, text);
+    text_add(text, " was written, its author had seen ");
+    names_add_dot(names, (struct gossip_dot){earlier.author, seen}, text);
 }
 
 void plain_relation(const struct subject *subject, const struct shown_relation *relation,
                     struct text *ret_text)
 {
-    struct text a = {};
-    struct text b = {};
+    static const struct {
+        enum colour colour;
+        const char *reason; /* NULL: one came before the other. */
+    } words[] = {
+        [GOSSIP_EQUAL] = {COLOUR_HEADING, "they are the same event"},
+        [GOSSIP_BEFORE] = {COLOUR_HEADING, nullptr},
+        [GOSSIP_AFTER] = {COLOUR_HEADING, nullptr},
+        [GOSSIP_CONCURRENT] = {COLOUR_HEADING, "neither author had seen the other's event"},
+        [GOSSIP_PRUNED] = {COLOUR_UNSURE, "one of them is no longer stored here"},
+        [GOSSIP_CONTESTED] = {COLOUR_BAD, "one of them no longer counts"},
+    };
 
-    names_add_dot(subject->names, relation->a, &a);
-    names_add_dot(subject->names, relation->b, &b);
-    if (a.failed || b.failed) {
-        ret_text->failed = true;
-    } else {
-        text_print(ret_text, "%s ", a.data);
-        colour_add(ret_text, subject->colour, relation_colour(relation->relation),
-                   gossip_relation_name(relation->relation), 0);
-        text_print(ret_text, " %s: ", b.data);
-        switch (relation->relation) {
-        case GOSSIP_EQUAL:
-            text_add(ret_text, "they are the same event");
-            break;
-        case GOSSIP_BEFORE:
-        case GOSSIP_AFTER: {
-            bool before = relation->relation == GOSSIP_BEFORE;
-            struct gossip_dot seen = {before ? relation->a.author : relation->b.author,
-                                      relation->seen};
-
-            if (relation->a.author == relation->b.author) {
-                text_print(ret_text, "both are of one author, who wrote %s first",
-                           before ? a.data : b.data);
-                break;
-            }
-            text_print(ret_text, "when %s was written, its author had seen ",
-                       before ? b.data : a.data);
-            names_add_dot(subject->names, seen, ret_text);
-            break;
-        }
-        case GOSSIP_CONCURRENT:
-            text_add(ret_text, "neither author had seen the other's event");
-            break;
-        case GOSSIP_PRUNED:
-            text_add(ret_text, "one of them is no longer stored here");
-            break;
-        case GOSSIP_CONTESTED:
-            text_add(ret_text, "one of them no longer counts");
-            break;
-        }
-        text_add(ret_text, "\n");
-    }
-    text_clear(&a);
-    text_clear(&b);
+    names_add_dot(subject->names, relation->a, ret_text);
+    text_add(ret_text, " ");
+    colour_add(ret_text, subject->colour, words[relation->relation].colour,
+               gossip_relation_name(relation->relation), 0);
+    text_add(ret_text, " ");
+    names_add_dot(subject->names, relation->b, ret_text);
+    text_add(ret_text, ": ");
+    if (relation->relation == GOSSIP_BEFORE)
+        explain_order(subject->names, relation->a, relation->b, relation->seen, ret_text);
+    else if (relation->relation == GOSSIP_AFTER)
+        explain_order(subject->names, relation->b, relation->a, relation->seen, ret_text);
+    else
+        text_add(ret_text, words[relation->relation].reason);
+    text_add(ret_text, "\n");
 }
 
 static void add_duration(struct text *text, uint64_t ms)
@@ -399,12 +383,13 @@ int plain_peers(const struct subject *subject, bool is_narrow, struct text *ret_
         return GOSSIP_OK;
     }
     for (size_t i = 0; host_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++) {
-        if (former > 0 && member_status(subject->gossip, i).is_former)
+        struct member_status status = member_status(subject->gossip, i);
+
+        if (former > 0 && status.is_former)
             continue;
-        if (strlen(peer_name(subject, &peer, is_narrow)) > widths.name)
-            widths.name = strlen(peer_name(subject, &peer, is_narrow));
+        widths.name = most(widths.name, strlen(peer_name(subject, &peer, is_narrow)));
         widths.has_fork |= is_narrow && strcmp(subject_standing(subject, peer.key), "forked") == 0;
-        if (!is_narrow && member_status(subject->gossip, i).takes_part &&
+        if (!is_narrow && status.takes_part &&
             member_lag(subject->gossip, i, false, &lag) == GOSSIP_OK && lag.is_known &&
             lag.lacks > 0)
             widths.lacks = strlen("1000 since 2026-01-02T03:04:05.678Z");
@@ -448,40 +433,40 @@ static void add_count(struct text *text, bool on, enum colour colour, uint64_t c
     colour_add(text, on, count > 0 ? colour : COLOUR_NONE, number, 0);
 }
 
+static void add_forker(const struct subject *subject, const struct gossip_proof *proof,
+                       struct text *text)
+{
+    if (subject)
+        subject_add_author(subject, proof->author, text);
+    else
+        text_add_hex(text, proof->author, GOSSIP_ID_SIZE);
+}
+
 void plain_proof(const struct subject *subject, const struct shown_proof *shown,
                  struct text *ret_text)
 {
     const struct gossip_proof *proof = &shown->proof;
     bool colour = subject && subject->colour;
-    struct text author = {};
 
-    if (subject)
-        subject_add_author(subject, proof->author, &author);
-    else
-        text_add_hex(&author, proof->author, GOSSIP_ID_SIZE);
-    if (author.failed) {
-        ret_text->failed = true;
-        text_clear(&author);
-        return;
-    }
     add_line(ret_text, colour, "proof", shown->record.id, GOSSIP_HASH_SIZE, "");
     colour_add_label(ret_text, colour, "that");
-    text_print(ret_text, "%s:%" PRIu64 " was written twice\n", author.data, proof->seq);
+    add_forker(subject, proof, ret_text);
+    text_print(ret_text, ":%" PRIu64 " was written twice\n", proof->seq);
     add_line(ret_text, colour, "by key", proof->key, GOSSIP_KEY_SIZE, "");
     add_line(ret_text, colour, "in epoch", proof->epoch, GOSSIP_EPOCH_SIZE, "");
     for (int i = 0; i < 2; i++)
         add_line(ret_text, colour, i == 0 ? "once as" : "and as", proof->hashes[i],
                  GOSSIP_HASH_SIZE, subject && shown->held == i ? ", held here" : "");
     colour_add_label(ret_text, colour, "so");
-    text_print(ret_text, "from %s:%" PRIu64 " on its events do not count\n", author.data,
-               proof->cut);
+    text_add(ret_text, "from ");
+    add_forker(subject, proof, ret_text);
+    text_print(ret_text, ":%" PRIu64 " on its events do not count\n", proof->cut);
     if (subject) {
         colour_add_label(ret_text, colour, "contested");
         add_count(ret_text, colour, COLOUR_BAD, shown->contested);
         text_add(ret_text,
                  " of them were delivered here before that was known (`gossip log --contested`)\n");
     }
-    text_clear(&author);
 }
 
 static void add_held(const struct subject *subject, const struct gossip_stats *stats,

@@ -37,10 +37,9 @@ void plain_members(const struct subject *subject, struct text *ret_text)
     struct gossip_member member;
 
     for (size_t i = 0; subject_member(subject, i, &member); i++) {
-        if (strlen(member.name) > width)
-            width = strlen(member.name);
-        if (member.writes && strlen(member.writes) > writes_width)
-            writes_width = strlen(member.writes);
+        width = most(width, strlen(member.name));
+        if (member.writes)
+            writes_width = most(writes_width, strlen(member.writes));
     }
     colour_add(ret_text, subject->colour, COLOUR_HEADING, "NAME", width + 2);
     colour_add(ret_text, subject->colour, COLOUR_HEADING, "KEY", 2 * KEY_BYTES + 2);
@@ -106,12 +105,10 @@ static void add_hold(const struct gossip_member *member, struct text *text)
 
 static void add_shift_advice(const struct subject *subject, struct text *text)
 {
-    struct gossip_member member;
-    struct gossip_peer peer;
+    for (size_t i = 0; i < gossip_peer_count(subject->gossip); i++) {
+        struct member_status status = member_status(subject->gossip, i);
 
-    for (size_t i = 0; host_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++) {
-        if (!subject_member(subject, i, &member) || member.hold != GOSSIP_HOLD_UNKNOWN ||
-            member_status(subject->gossip, i).reach != REACH_UNREACHED)
+        if (status.member.hold != GOSSIP_HOLD_UNKNOWN || status.reach != REACH_UNREACHED)
             continue;
         colour_add_label(text, subject->colour, "");
         text_add(text, "if this node never runs at the same time as a member, keep a hub running "

@@ -191,12 +191,6 @@ static bool has_misfit(const struct misfit *misfit)
     return misfit->error.size > 0 || misfit->error.failed;
 }
 
-static void clear_misfit(struct misfit *misfit)
-{
-    text_clear(&misfit->error);
-    text_clear(&misfit->hint);
-}
-
 bool route_check(const struct route *route, const struct api_request *request,
                  struct api_response *response)
 {
@@ -233,8 +227,9 @@ bool route_check(const struct route *route, const struct api_request *request,
     if (misfit.error.failed || misfit.hint.failed)
         api_answer_failure(response, GOSSIP_ERR_NOMEM);
     else if (!fits)
-        api_answer_error(response, 400, EXIT_USAGE, misfit.error.data, misfit.hint.data);
-    clear_misfit(&misfit);
+        api_refuse(response, misfit.error.data, misfit.hint.data);
+    text_clear(&misfit.error);
+    text_clear(&misfit.hint);
     return fits;
 }
 

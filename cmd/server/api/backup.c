@@ -57,8 +57,8 @@ void api_handle_backup_begin(struct api *api, const struct subject *,
     const char *path = api_argument(request, "file");
 
     if (*path != '/')
-        api_answer_error(response, 400, EXIT_USAGE, "file must be an absolute path",
-                         "ask as /v1/backup?file=/path/to/file");
+        api_refuse(response, "file must be an absolute path",
+                   "ask as /v1/backup?file=/path/to/file");
     else if (!store || (store->ops->abilities & GOSSIP_STORE_BACKUP) == 0)
         api_answer_error(response, 501, EXIT_NO, "the node's store cannot make backups",
                          "stop the node and copy its files");

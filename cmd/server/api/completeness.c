@@ -113,9 +113,7 @@ bool api_put_read_off(struct api *api, const struct api_request *request,
 static void tell_of_being_out(struct api_response *response)
 {
     response->complete = "no";
-    text_print(&response->notice,
-               "%sthis node is out of its cluster, so keys may be missing or old",
-               response->notice.size > 0 ? "; " : "");
+    api_add_notice(response, "this node is out of its cluster, so keys may be missing or old");
 }
 
 static bool is_stopped_among_others(const struct api *api)
@@ -144,9 +142,7 @@ void api_tell_completeness(struct api *api, const struct api_request *request,
     }
     response->complete = "yes";
     if (api_is_set(request, "complete") && is_stopped_among_others(api))
-        text_print(&response->notice,
-                   "%sthe node is stopped, and other members may have newer values",
-                   response->notice.size > 0 ? "; " : "");
+        api_add_notice(response, "the node is stopped, and other members may have newer values");
 }
 
 void api_handle_bootstrap(struct api *, const struct subject *subject,
@@ -160,12 +156,8 @@ void api_handle_bootstrap(struct api *, const struct subject *subject,
                          "run `gossip wait caught-up`");
         return;
     }
-    if (result == GOSSIP_ERR_FULL) {
-        api_answer_full(subject, response);
-        return;
-    }
     if (result < 0) {
-        api_answer_failure(response, result);
+        api_answer_unchanged(subject, response, result);
         return;
     }
     if (request->plain) {

@@ -18,9 +18,8 @@ static bool read_counter(const struct api_request *request, const char **ret_key
         return false;
     if (counter_prefix(*ret_key, ret_prefix))
         return true;
-    api_answer_error(response, 400, EXIT_USAGE, "the key of a counter has at most 223 bytes",
-                     "choose a shorter one");
-    return false;
+    return api_refuse(response, "the key of a counter has at most 223 bytes",
+                      "choose a shorter one");
 }
 
 bool api_read_addition(const struct api_request *request, struct gossip_publication *publication,
@@ -37,10 +36,8 @@ bool api_read_addition(const struct api_request *request, struct gossip_publicat
     publication->key = ret_prefix; /* A token's prefixes are held against this. */
     if (counter_read_total((const uint8_t *)amount, strlen(amount), &publication->amount))
         return true;
-    api_answer_error(response, 400, EXIT_USAGE,
-                     "the amount is no whole number of 64 bits; nothing was added",
-                     "write digits, with - to subtract; count money in cents");
-    return false;
+    return api_refuse(response, "the amount is no whole number of 64 bits; nothing was added",
+                      "write digits, with - to subtract; count money in cents");
 }
 
 struct api_fault api_addition_fault(const struct api *api, int error)

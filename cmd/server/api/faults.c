@@ -29,8 +29,8 @@ static void set_faults(struct api *api, const struct api_request *request, struc
     size_t count;
 
     if (!fault_lines_read(request->body, request->size, faults, &count, &explanation)) {
-        api_answer_error(
-            response, 400, EXIT_USAGE, explanation.failed ? "a line is none" : explanation.data,
+        api_refuse(
+            response, explanation.failed ? "a line is none" : explanation.data,
             "docs/reference/api.md, or gossip-api(7), explains the lines; nothing was changed");
         text_clear(&explanation);
         return;

@@ -1,7 +1,6 @@
 /* GET /v1/keys: the keys that have a value, a few in each turn of the node. */
 #include "cmd/server/api/stream.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -67,13 +66,11 @@ static int add_json(struct keys *keys, const struct gossip_listed *listed, struc
 
 static int add_count(struct keys *keys, struct text *line)
 {
-    if (keys->stream.plain) {
-        text_print(line, "%" PRIu64 "\n", keys->count);
-    } else {
-        json_open(line, nullptr);
-        json_put_number(line, "count", keys->count);
-        json_close_line(line);
-    }
+    if (keys->stream.plain)
+        text_add_number(line, keys->count);
+    else
+        json_count("count", keys->count, line);
+    text_add(line, "\n");
     keys->only_counts = false;
     keys->left = 0;
     return 1;
@@ -139,7 +136,7 @@ static bool read_query(const struct api_request *request, struct gossip_listing_
     else if (query->with_values && api_is_set(request, "count"))
         fault = "a count has no values";
     if (fault)
-        api_answer_error(response, 400, EXIT_USAGE, fault, "correct that, or leave it out");
+        api_refuse(response, fault, "correct that, or leave it out");
     return !fault;
 }
 

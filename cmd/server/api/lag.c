@@ -200,8 +200,7 @@ void lags_clear(struct lags *lags)
     for (size_t i = 0; i < lags->count; i++)
         text_clear(&lags->items[i].why);
     free(lags->items);
-    lags->items = nullptr;
-    lags->count = 0;
+    *lags = (struct lags){};
 }
 
 int lags_update(struct lags *lags, const struct subject *subject, uint32_t period_ms,

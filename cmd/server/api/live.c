@@ -76,13 +76,10 @@ static void update_rates(struct live *live, const struct gossip *gossip)
 {
     struct live_mark now = make_mark(gossip);
     const struct live_mark *then = &live->marks[now.ms - live->marks[1].ms >= MARK_MS];
-    uint64_t span_ms = now.ms - then->ms > MARK_MS ? now.ms - then->ms : MARK_MS;
+    uint64_t span_ms = most(now.ms - then->ms, MARK_MS);
 
-    for (size_t i = 0; i < RATES; i++) {
-        uint64_t count = now.counts[i] > then->counts[i] ? now.counts[i] - then->counts[i] : 0;
-
-        live->rates[i] = (double)count * 1000 / (double)span_ms;
-    }
+    for (size_t i = 0; i < RATES; i++)
+        live->rates[i] = (double)less(now.counts[i], then->counts[i]) * 1000 / (double)span_ms;
 }
 
 static int look(struct api *api, const struct subject *subject)
@@ -120,7 +117,7 @@ static int look_if_due(struct api *api, const struct subject *subject)
     if (error < 0)
         return error;
     serves_ms = SERVES_LEAST_MS + SERVES_FACTOR * (processor_ms() - before_ms);
-    api->live->due_ms = now_ms() + (serves_ms < SERVES_MOST_MS ? serves_ms : SERVES_MOST_MS);
+    api->live->due_ms = now_ms() + least(serves_ms, SERVES_MOST_MS);
     return GOSSIP_OK;
 }
 
@@ -135,8 +132,8 @@ void api_handle_live(struct api *api, const struct subject *subject,
 
     host_note_look(api->options.gossip);
     if (api_is_set(request, "full")) { /* Readers share one answer, with its names. */
-        api_answer_error(response, 400, EXIT_USAGE, "this path has no full names",
-                         "leave out full=1: each author comes with its id");
+        api_refuse(response, "this path has no full names",
+                   "leave out full=1: each author comes with its id");
         return;
     }
     error = look_if_due(api, subject);

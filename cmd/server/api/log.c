@@ -59,8 +59,7 @@ static bool read_since(const char *since, struct log_filter *filter, struct api_
     if (!fault)
         return true;
     snprintf(message, sizeof(message), "the argument since %s", fault);
-    api_answer_error(response, 400, EXIT_USAGE, message, WHEN_HINT);
-    return false;
+    return api_refuse(response, message, WHEN_HINT);
 }
 
 /* Reads the event for before, after or concurrent-with. */
@@ -97,12 +96,9 @@ static bool read_anchors(const struct subject *subject, const struct api_request
     for (size_t i = 0; i < sizeof(anchors) / sizeof(anchors[0]); i++) {
         const char *text = api_argument(request, anchors[i].name);
 
-        if (text && api_is_set(request, "contested")) {
-            api_answer_error(response, 400, EXIT_USAGE,
-                             "events that no longer count have no relation to others",
-                             "leave out contested, or before, after and concurrent-with");
-            return false;
-        }
+        if (text && api_is_set(request, "contested"))
+            return api_refuse(response, "events that no longer count have no relation to others",
+                              "leave out contested, or before, after and concurrent-with");
         if (text && !read_anchor(subject, text, anchors[i].anchor, response))
             return false;
     }

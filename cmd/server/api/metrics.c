@@ -107,15 +107,16 @@ struct figures {
 
 static void gather_members(const struct subject *subject, struct figures *all)
 {
-    struct gossip_health health;
     struct gossip_member member;
 
     for (size_t i = 0; subject_member(subject, i, &member); i++) {
-        if (!member.is_self && health_of(subject, i, &health))
-            all->progresses[health.progress]++;
+        struct member_status status = member_status(subject->gossip, i);
+
+        if (!member.is_self && status.takes_part)
+            all->progresses[status.health.progress]++;
         all->holds[member.hold]++;
         all->lacking_revocation += member.lacks_revocation;
-        all->one_way += member_status(subject->gossip, i).greets_from != nullptr;
+        all->one_way += status.greets_from != nullptr;
         all->absent += member.is_absent;
         all->overtaken += member.is_overtaken;
         all->kept_bytes = most(all->kept_bytes, subject_kept_for(subject, &member));
@@ -187,60 +188,52 @@ static bool gather(const struct api *api, const struct subject *subject, struct 
     return true;
 }
 
-/* Of the members that lack most, so that a large cluster has no more series. */
-static void add_lags(const struct subject *subject, const char *name, struct text *text)
-{
-    struct gossip_member worst[MEMBERS_SHOWN + 1];
-    struct gossip_member member;
-    size_t count = 0;
-
-    for (size_t i = 0; subject_member(subject, i, &member); i++) {
-        struct member_lag lag;
-        size_t place = count;
-
-        if (member.is_self || member.state != GOSSIP_MEMBER_ACTIVE ||
-            member_lag(subject->gossip, i, false, &lag) < 0 || !lag.is_known)
-            continue;
-        member.lacks = lag.lacks;
-        for (; place > 0 && worst[place - 1].lacks < member.lacks; place--)
-            worst[place] = worst[place - 1];
-        worst[place] = member;
-        count += count < MEMBERS_SHOWN;
-    }
-    for (size_t i = 0; i < count; i++) {
+/* The members with the greatest values, so that a large cluster has no more series. */
+struct worst {
+    struct ranked {
+        const char *name;
         char key[17];
+        uint64_t value;
+    } items[MEMBERS_SHOWN + 1];
+    size_t count;
+};
 
-        hex_write(worst[i].key, 8, key);
-        exposition_add(text, name, LABELS({"member", worst[i].name}, {"key", key}), worst[i].lacks);
-    }
+static void rank(struct worst *worst, const char *name, const uint8_t *key, uint64_t value)
+{
+    size_t place = worst->count;
+
+    for (; place > 0 && worst->items[place - 1].value < value; place--)
+        worst->items[place] = worst->items[place - 1];
+    worst->items[place] = (struct ranked){.name = name, .value = value};
+    hex_write(key, 8, worst->items[place].key);
+    worst->count += worst->count < MEMBERS_SHOWN;
 }
 
-/* Likewise, of the peers that answer most slowly. */
+static void add_lags(const struct subject *subject, const char *name, struct text *text)
+{
+    struct gossip_member member;
+    struct member_lag lag;
+    struct worst worst = {};
+
+    for (size_t i = 0; subject_member(subject, i, &member); i++)
+        if (!member.is_self && member.state == GOSSIP_MEMBER_ACTIVE &&
+            member_lag(subject->gossip, i, false, &lag) >= 0 && lag.is_known)
+            rank(&worst, member.name, member.key, lag.lacks);
+    for (const struct ranked *at = worst.items; at < worst.items + worst.count; at++)
+        exposition_add(text, name, LABELS({"member", at->name}, {"key", at->key}), at->value);
+}
+
 static void add_round_trips(const struct subject *subject, const char *name, struct text *text)
 {
-    const struct gossip *gossip = subject->gossip;
-    size_t worst[MEMBERS_SHOWN + 1];
     struct gossip_peer peer;
-    size_t count = 0;
+    struct worst worst = {};
 
-    for (size_t i = 0; i < gossip_peer_count(gossip); i++) {
-        uint64_t ms = gossip_peer_round_trip_ms(gossip, i);
-        size_t place = count;
-
-        if (ms == UINT64_MAX)
-            continue;
-        for (; place > 0 && gossip_peer_round_trip_ms(gossip, worst[place - 1]) < ms; place--)
-            worst[place] = worst[place - 1];
-        worst[place] = i;
-        count += count < MEMBERS_SHOWN;
-    }
-    for (size_t i = 0; i < count && host_peer(gossip, worst[i], &peer) == GOSSIP_OK; i++) {
-        char key[17];
-
-        hex_write(peer.key, 8, key);
-        exposition_add_seconds(text, name, LABELS({"member", peer.name}, {"key", key}),
-                               gossip_peer_round_trip_ms(gossip, worst[i]) * 1000);
-    }
+    for (size_t i = 0; host_peer(subject->gossip, i, &peer) == GOSSIP_OK; i++)
+        if (gossip_peer_round_trip_ms(subject->gossip, i) != UINT64_MAX)
+            rank(&worst, peer.name, peer.key, gossip_peer_round_trip_ms(subject->gossip, i) * 1000);
+    for (const struct ranked *at = worst.items; at < worst.items + worst.count; at++)
+        exposition_add_seconds(text, name, LABELS({"member", at->name}, {"key", at->key}),
+                               at->value);
 }
 
 static void add_links(const struct subject *subject, const char *name, struct text *text)

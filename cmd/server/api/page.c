@@ -5,7 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cmd/base/json_writer.h"
+#include "cmd/server/answers/json.h"
+#include "cmd/server/api/routes.h"
 #include "gossip/base/crypto.h"
 #include "gossip/base/hex.h"
 #include "gossip/format/identity.h"
@@ -130,15 +131,12 @@ void api_handle_page_url(struct api *api, const struct subject *, const struct a
                    (unsigned)api->options.page->port, secret);
     else
         text_print(&url, "http://%s/?secret=%s", address, secret);
-    if (url.failed) {
+    if (url.failed)
         response->body.failed = true;
-    } else if (request->plain) {
+    else if (request->plain)
         text_print(&response->body, "%s\n", url.data);
-    } else {
-        json_open(&response->body, nullptr);
-        json_put_string(&response->body, "url", url.data);
-        json_close(&response->body);
-    }
+    else
+        json_word("url", url.data, &response->body);
     text_clear(&url);
     api_answer(response, request->plain);
 }
@@ -165,7 +163,7 @@ void api_handle_page(struct api *api, const struct api_request *request,
     get.method = "GET";
     make_secret(api, secret);
     make_cookie(api, secret, pair);
-    if (strcmp(request->method, "GET") != 0 && strcmp(request->method, "HEAD") != 0) {
+    if (!route_is_read(request)) {
         api_refuse_method("GET, HEAD", &response);
     } else if (strcmp(request->path, "/") == 0 && has_argument(request, secret)) {
         /* The redirect takes the secret out of the address bar. */

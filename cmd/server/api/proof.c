@@ -67,14 +67,12 @@ static bool find_proof(const struct subject *subject, const struct api_request *
     if (found < 0)
         api_answer_failure(response, found);
     else if (!*id)
-        api_answer_error(response, 400, EXIT_USAGE, "the id of a proof is needed",
-                         "ask as /v1/proof?id=3fa9");
+        api_refuse(response, "the id of a proof is needed", "ask as /v1/proof?id=3fa9");
     else if (count == 0)
         api_answer_error(response, 404, EXIT_NO, "there is no such proof here",
                          "`gossip proof list` shows those there are");
     else
-        api_answer_error(response, 400, EXIT_USAGE, "more than one proof begins so",
-                         "say more digits of its id");
+        api_refuse(response, "more than one proof begins so", "say more digits of its id");
     return false;
 }
 

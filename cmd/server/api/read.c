@@ -66,9 +66,8 @@ bool api_read_key(const struct api_request *request, const char **ret_key,
     *ret_key = api_argument(request, "key");
     if (key_is_valid(*ret_key, strlen(*ret_key)))
         return true;
-    api_answer_error(response, 400, EXIT_USAGE, "a key has 1 to 256 bytes of UTF-8",
-                     "ask as /v1/value?key=cart/ann");
-    return false;
+    return api_refuse(response, "a key has 1 to 256 bytes of UTF-8",
+                      "ask as /v1/value?key=cart/ann");
 }
 
 bool api_read_prefix(const struct api_request *request, const char *name, const char **ret_prefix,
@@ -80,6 +79,5 @@ bool api_read_prefix(const struct api_request *request, const char *name, const 
     if (!*ret_prefix || strlen(*ret_prefix) <= GOSSIP_VALUE_KEY_MAX)
         return true;
     snprintf(message, sizeof(message), "%s is longer than a key can be", name);
-    api_answer_error(response, 400, EXIT_USAGE, message, "give at most 256 bytes");
-    return false;
+    return api_refuse(response, message, "give at most 256 bytes");
 }

@@ -93,11 +93,9 @@ bool api_await_received(const struct subject *subject, const struct api_request 
         .is_met = is_received, .answer = answer_received, .explain = explain_received};
     const char *dot = api_argument(request, "dot");
 
-    if (!dot) {
-        api_answer_error(response, 400, EXIT_USAGE, "the argument dot is missing",
-                         "ask as /v1/wait?for=received&dot=n1:7&by=2");
-        return false;
-    }
+    if (!dot)
+        return api_refuse(response, "the argument dot is missing",
+                          "ask as /v1/wait?for=received&dot=n1:7&by=2");
     if (!api_read_dot(subject, dot, &wait->dot, response))
         return false;
     if (host_count_receipts(subject->gossip, wait->dot, false) < 0) {

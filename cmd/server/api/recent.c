@@ -4,6 +4,7 @@
 
 #include "cmd/base/json_writer.h"
 #include "cmd/base/now.h"
+#include "gossip/base/least.h"
 #include "gossip/base/splitmix.h"
 #include "gossip/values.h"
 
@@ -143,11 +144,9 @@ static uint64_t choose_skip(uint64_t waiting, uint64_t reads, struct splitmix *l
 int recent_update(struct recent *recent, struct gossip *gossip, bool goes_on)
 {
     uint64_t last = gossip_last_delivery(gossip);
-    uint64_t reads = 1 + ENTRIES_MAX / (gossip_author_count(gossip) + 1);
+    uint64_t reads = least(1 + ENTRIES_MAX / (gossip_author_count(gossip) + 1), RECENT_READ_MAX);
     struct splitmix lots = {last};
 
-    if (reads > RECENT_READ_MAX)
-        reads = RECENT_READ_MAX;
     if (!goes_on && last > recent->delivery + reads)
         recent->skipped = recent->delivery = last - reads;
     for (; reads > 0 && recent->delivery < last; reads--) {

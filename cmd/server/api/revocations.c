@@ -14,18 +14,6 @@
 /* How long an answer waits for the members that somebody hears. */
 constexpr int SPREADING_MS = 3000;
 
-static bool has_none(const struct subject *subject, members_test *test)
-{
-    size_t index = 0;
-
-    return !members_next(subject, test, nullptr, &index);
-}
-
-static void begin_notice(struct api_response *response)
-{
-    text_add(&response->notice, response->notice.size > 0 ? "; " : "");
-}
-
 /* ---- The answer to a request that revokes. ---- */
 
 static bool is_getting_it(const struct subject *subject, size_t index)
@@ -35,7 +23,7 @@ static bool is_getting_it(const struct subject *subject, size_t index)
 
 static bool has_spread(const struct subject *subject, const struct api_wait *)
 {
-    return has_none(subject, is_getting_it);
+    return !members_any(subject, is_getting_it);
 }
 
 static void answer_revoked(const struct subject *subject, const struct api_wait *wait,
@@ -49,8 +37,8 @@ static void answer_revoked(const struct subject *subject, const struct api_wait 
         json_put_members(&response->body, "lacking", subject, members_lacks_revocation, nullptr);
         json_close(&response->body);
     }
-    if (!has_none(subject, members_lacks_revocation)) {
-        begin_notice(response);
+    if (members_any(subject, members_lacks_revocation)) {
+        api_add_notice(response, "");
         revocations_add_lacking(subject, &response->notice);
         advice_add(subject, "; `gossip wait revocations{dir}` waits for the end of that", SIZE_MAX,
                    &response->notice);
@@ -64,7 +52,6 @@ void api_answer_revoked(struct api *api, const struct subject *subject,
     static const struct api_condition spread = {.is_met = has_spread, .answer = answer_revoked};
     struct api_wait done = {
         .plain = request->plain, .body = response->body, .notice = response->notice};
-    struct api_response refusal = {};
     struct api_wait *wait;
 
     if (done.body.failed || done.notice.failed) {
@@ -74,17 +61,15 @@ void api_answer_revoked(struct api *api, const struct subject *subject,
     response->body = response->notice = (struct text){};
     host_ask_members(subject->gossip);
     /* The change is made. So if the request cannot wait, it is answered at once. */
-    wait = api->ends || !api_has_room(api, request, WATCHER_WAIT, &refusal)
+    wait = api->ends || watchers_refuse(api, request, WATCHER_WAIT)
                ? nullptr
-               : api_wait_open(api, request, &refusal);
-    api_response_clear(&refusal);
+               : api_wait_open(api, request, &spread);
     if (!wait) {
         answer_revoked(subject, &done, response);
         text_clear(&done.body);
         text_clear(&done.notice);
         return;
     }
-    wait->condition = &spread;
     wait->body = done.body;
     wait->notice = done.notice;
     api_wait_begin(wait, subject, SPREADING_MS, response);
@@ -94,7 +79,7 @@ void api_answer_revoked(struct api *api, const struct subject *subject,
 
 static bool is_complete(const struct subject *subject, const struct api_wait *)
 {
-    return has_none(subject, members_lacks_revocation);
+    return !members_any(subject, members_lacks_revocation);
 }
 
 static void answer_complete(const struct subject *subject, const struct api_wait *wait,
@@ -108,10 +93,8 @@ static void answer_complete(const struct subject *subject, const struct api_wait
                    count, count == 1 ? "" : "s");
     else
         json_count("confirmed_by", count, &response->body);
-    if (host_alarm_count(subject->gossip) > 0) {
-        begin_notice(response);
-        text_add(&response->notice, "a revoked key has signed meanwhile; see `gossip status`");
-    }
+    if (host_alarm_count(subject->gossip) > 0)
+        api_add_notice(response, "a revoked key has signed meanwhile; see `gossip status`");
     api_answer(response, wait->plain);
 }
 

@@ -53,7 +53,6 @@ void api_handle_stop(struct api *api, const struct subject *subject,
 {
     static const struct api_condition handed_over = {
         .is_met = has_handed_over, .answer = answer_stopping, .end = stop};
-    struct api_response refusal = {};
     struct api_wait *wait;
 
     if (host_store_files(subject->gossip, false) == STORE_FILES_STRANDED) {
@@ -62,15 +61,14 @@ void api_handle_stop(struct api *api, const struct subject *subject,
             "`gossip status` says what helps; to stop all the same, send the node SIGTERM");
         return;
     }
-    wait = api->ends || has_handed_over(subject, nullptr) ? nullptr
-                                                          : api_wait_open(api, request, &refusal);
-    api_response_clear(&refusal);
+    wait = api->ends || has_handed_over(subject, nullptr)
+               ? nullptr
+               : api_wait_open(api, request, &handed_over);
     if (!wait) {
         answer_stopping(subject, &(struct api_wait){.plain = request->plain}, response);
         stop(api);
         return;
     }
     host_ask_members(subject->gossip);
-    wait->condition = &handed_over;
     api_wait_begin(wait, subject, FETCHING_MS, response);
 }

@@ -129,10 +129,8 @@ static void clear(struct api_stream *stream)
 
 static bool refuse_range(struct api_response *response)
 {
-    api_answer_error(response, 400, EXIT_USAGE,
-                     "a range names two events of one author, the earlier one first",
-                     "write one such as n1:41..n1:153");
-    return false;
+    return api_refuse(response, "a range names two events of one author, the earlier one first",
+                      "write one such as n1:41..n1:153");
 }
 
 /* Returns false if it has answered with an error. */
@@ -182,8 +180,7 @@ void api_handle_undo(struct api *api, const struct subject *subject,
     if (result >= 0)
         result = undo_open(subject->gossip, range, prefix ? prefix : "", &undo->undo);
     if (result > UNDO_POSSIBLE)
-        api_answer_error(response, obstacles[result].status, obstacles[result].exit_code,
-                         obstacles[result].error, obstacles[result].hint);
+        api_answer_fault(response, obstacles[result]);
     if (result == UNDO_POSSIBLE && undo_may_lack(undo->undo))
         text_add(&response->notice, "this node may lack old values, so undo deletes no key here, "
                                     "and an old value may be only one of a former conflict");

@@ -7,7 +7,6 @@
 #include "cmd/server/answers/json.h"
 #include "cmd/server/api/batch.h"
 #include "gossip/library/reads/ancestor.h"
-#include "gossip/library/reads/values.h"
 
 struct gossip_values *api_open_values(struct api *api, const struct gossip_query *given,
                                       struct api_response *response)
@@ -81,8 +80,7 @@ static void answer_json(const struct subject *subject, const char *key,
 
     if (error >= 0 || error == GOSSIP_ERR_PRUNED)
         error = json_values(subject->names, key, values, only_newest, base.data ? &base : nullptr,
-                            error == GOSSIP_ERR_PRUNED, values_have_delete(values), &count,
-                            &response->body);
+                            error == GOSSIP_ERR_PRUNED, &count, &response->body);
     if (error < 0) {
         api_answer_failure(response, error);
         return;
@@ -136,8 +134,8 @@ static int next_get(struct api_stream *stream, struct text *ret_line)
     if (error >= 0)
         error = names_refresh(&stream->names, stream->api->options.gossip);
     if (error >= 0)
-        error = json_values(stream->names.names, query.key, values, false, nullptr, false,
-                            values_have_delete(values), &count, ret_line);
+        error = json_values(stream->names.names, query.key, values, false, nullptr, false, &count,
+                            ret_line);
     gossip_values_close(values);
     text_add_char(ret_line, '\n');
     gets->done += strlen(query.key) + 1;

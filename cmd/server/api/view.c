@@ -117,7 +117,7 @@ static int add_key(struct api_view *view, const struct gossip_change *change, st
         error = view->stream.plain
                     ? add_plain_key(change, line)
                     : json_values(view->stream.names.names, change->key, change->values, false,
-                                  nullptr, false, values_have_delete(change->values), &count, line);
+                                  nullptr, false, &count, line);
     if (error >= 0 && !line->failed && shared_lines_are_wanted(view->stream.api) &&
         host_view_spot(view->view, &spot)) {
         struct line_name name = name_of(view, &spot);
@@ -299,8 +299,8 @@ void api_handle_view(struct api *api, const struct subject *subject,
     if (error >= 0 && api_is_set(request, "no_renewals"))
         gossip_view_skip_renewals(view->view);
     if (error == GOSSIP_ERR_INVALID)
-        api_answer_error(response, 400, EXIT_USAGE, "this is no cursor of a view",
-                         "copy it whole from a line `current`, or start without one");
+        api_refuse(response, "this is no cursor of a view",
+                   "copy it whole from a line `current`, or start without one");
     if (error >= 0 && api_is_set(request, "alive"))
         error = gossip_view_only_alive(view->view);
     if (error >= 0 && api_is_set(request, "unsorted"))

@@ -27,7 +27,7 @@ constexpr int STARTING_PERIODS = 3;
 struct api_named {
     size_t authors;
     bool is_read;
-    struct api_wait known;
+    struct token token;
     struct text explanation;
 };
 
@@ -46,7 +46,7 @@ void api_wait_close(struct api_wait *wait)
         wait->condition->end(wait->api);
     watchers_leave(wait->group);
     if (wait->named) {
-        token_clear(&wait->named->known.token);
+        token_clear(&wait->named->token);
         text_clear(&wait->named->explanation);
         free(wait->named);
     }
@@ -158,26 +158,21 @@ static void answer_step(const struct subject *subject, const struct api_wait *wa
 {
     size_t alive = count_steps(subject, wait).alive;
     struct text *body = &response->body;
-    size_t index = 0;
-    const char *name = members_next(subject, is_left_out, nullptr, &index);
+    bool leaves_out = members_any(subject, is_left_out);
 
     if (wait->plain) {
         text_print(body, "%s with %zu node%s\n",
                    wait->condition == &caught_up ? "caught up" : "in step", alive,
                    alive == 1 ? "" : "s");
-        if (name) {
+        if (leaves_out) {
             text_add(&response->notice, "this leaves out members that do not answer this node: ");
             members_add_names(subject, is_left_out, nullptr, &response->notice);
         }
     } else {
         json_open(body, nullptr);
         json_put_number(body, wait->condition == &caught_up ? "caught_up" : "in_step", alive);
-        if (name) {
-            json_open_list(body, "without");
-            for (; name; name = members_next(subject, is_left_out, nullptr, &index))
-                json_put_string(body, nullptr, name);
-            json_close_list(body);
-        }
+        if (leaves_out)
+            json_put_members(body, "without", subject, is_left_out, nullptr);
         json_close(body);
     }
     api_answer(response, wait->plain);
@@ -186,14 +181,9 @@ static void answer_step(const struct subject *subject, const struct api_wait *wa
 static const struct api_condition step_reached = {
     .is_met = is_in_step, .answer = answer_step, .explain = explain_step};
 
-static bool leaves_out_any(const struct subject *subject)
-{
-    return members_next(subject, is_left_out, nullptr, &(size_t){}) != nullptr;
-}
-
 static bool are_all_in_step(const struct subject *subject, const struct api_wait *wait)
 {
-    return is_in_step(subject, wait) && !leaves_out_any(subject);
+    return is_in_step(subject, wait) && !members_any(subject, is_left_out);
 }
 
 static void explain_all(const struct subject *subject, const struct api_wait *wait,
@@ -203,7 +193,7 @@ static void explain_all(const struct subject *subject, const struct api_wait *wa
         text_add(ret_text, "not in step with all");
     else
         explain_step(subject, wait, ret_text);
-    if (!leaves_out_any(subject))
+    if (!members_any(subject, is_left_out))
         return;
     text_add(ret_text, "; members that do not answer this node: ");
     members_add_names(subject, is_left_out, nullptr, ret_text);
@@ -246,7 +236,7 @@ static const struct api_condition caught_up = {
 static void explain_clock(const struct subject *subject, const struct api_wait *wait,
                           struct text *ret_text)
 {
-    const struct token *token = &wait->token;
+    const struct token *token = wait->named ? &wait->named->token : &wait->token;
     struct gossip_author author;
     size_t known = 0;
     size_t named = 0;
@@ -300,17 +290,17 @@ static bool has_named(const struct subject *subject, const struct api_wait *wait
     if (!named->is_read && named->authors != gossip_author_count(subject->gossip)) {
         named->authors = gossip_author_count(subject->gossip);
         text_clear(&named->explanation);
-        named->is_read = api_read_events(subject->gossip, wait->body.data, &named->known.token,
+        named->is_read = api_read_events(subject->gossip, wait->body.data, &named->token,
                                          &named->explanation) >= 0;
     }
-    return named->is_read && has_clock(subject, &named->known);
+    return named->is_read && token_is_covered(subject->gossip, &named->token) != 0;
 }
 
 static void explain_named(const struct subject *subject, const struct api_wait *wait,
                           struct text *ret_text)
 {
     if (wait->named->is_read)
-        explain_clock(subject, &wait->named->known, ret_text);
+        explain_clock(subject, wait, ret_text);
     else
         text_add(ret_text, wait->named->explanation.size > 0 ? wait->named->explanation.data
                                                              : "an author is not known");
@@ -346,7 +336,7 @@ static bool is_over(const struct subject *subject, const struct api_wait *wait, 
     if (members == 0 || members != call->members) {
         if (!wait->condition->is_met(subject, wait))
             return false;
-        if (members == 0 || !leaves_out_any(subject))
+        if (members == 0 || !members_any(subject, is_left_out))
             return true;
         *call = (struct api_call){members, host_call_unheard(subject->gossip)};
     }
@@ -365,14 +355,12 @@ bool api_wait_look(struct api *api, const struct api_wait *wait, bool is_late,
         return false;
     if (error == GOSSIP_OK)
         subject.names = api_names(api, false, wait->folding);
-    if (!subject.names) {
+    if (!subject.names)
         api_answer_failure(&response, error < 0 ? error : GOSSIP_ERR_NOMEM);
-    } else {
-        if (done || !wait->condition->explain)
-            wait->condition->answer(&subject, wait, &response);
-        else
-            answer_late(&subject, wait, &response);
-    }
+    else if (done || !wait->condition->explain)
+        wait->condition->answer(&subject, wait, &response);
+    else
+        answer_late(&subject, wait, &response);
     *ret_response = response;
     return true;
 }
@@ -413,18 +401,14 @@ static bool read_condition(const struct subject *subject, const struct api_reque
     struct text explanation = {};
     int error;
 
-    if (api_is_set(request, "all") && (!step || strcmp(step, "in-step") != 0)) {
-        api_answer_error(response, 400, EXIT_USAGE, "all goes with for=in-step", "leave it out");
-        return false;
-    }
+    if (api_is_set(request, "all") && (!step || strcmp(step, "in-step") != 0))
+        return api_refuse(response, "all goes with for=in-step", "leave it out");
     if ((step && request->size > 0) ||
         ((!step || strcmp(step, "received") != 0) &&
          (api_argument(request, "dot") || api_argument(request, "by") ||
-          api_is_set(request, "direct")))) {
-        api_answer_error(response, 400, EXIT_USAGE, "the request says more than this wait takes",
-                         "dot, by and direct go with for=received, and a body goes without for");
-        return false;
-    }
+          api_is_set(request, "direct"))))
+        return api_refuse(response, "the request says more than this wait takes",
+                          "dot, by and direct go with for=received, and a body goes without for");
     if (step && !api_argument(request, "clock")) {
         if (strcmp(step, "received") == 0)
             return api_await_received(subject, request, wait, response);
@@ -444,13 +428,11 @@ static bool read_condition(const struct subject *subject, const struct api_reque
         text_clear(&clock);
         return false;
     }
-    if (step || (clock.size == 0 && !api_argument(request, "clock"))) {
-        api_answer_error(
-            response, 400, EXIT_USAGE, "the request does not say what to wait for",
+    if (step || (clock.size == 0 && !api_argument(request, "clock")))
+        return api_refuse(
+            response, "the request does not say what to wait for",
             "ask as /v1/wait?for=caught-up, /v1/wait?for=in-step, /v1/wait?for=revocations, "
             "/v1/wait?for=received&dot=DOT or /v1/wait?clock=TOKEN");
-        return false;
-    }
     wait->condition = &clock_reached;
     wait->body = clock;
     if (clock.size > 0 && api_names_events(&wait->body))
@@ -466,21 +448,20 @@ static bool read_condition(const struct subject *subject, const struct api_reque
     if (error == GOSSIP_ERR_NOMEM || explanation.failed)
         api_answer_failure(response, GOSSIP_ERR_NOMEM);
     else if (error < 0)
-        api_answer_error(response, 400, EXIT_USAGE, explanation.data,
-                         "a token is copied whole, from `gossip clock --token`");
+        api_refuse(response, explanation.data,
+                   "a token is copied whole, from `gossip clock --token`");
     text_clear(&explanation);
     return error == GOSSIP_OK;
 }
 
 struct api_wait *api_wait_open(struct api *api, const struct api_request *request,
-                               struct api_response *response)
+                               const struct api_condition *condition)
 {
     struct api_wait *wait = calloc(1, sizeof(*wait));
 
-    if (!wait) {
-        api_answer_failure(response, GOSSIP_ERR_NOMEM);
+    if (!wait)
         return nullptr;
-    }
+    wait->condition = condition;
     wait->api = api;
     wait->plain = request->plain;
     wait->folding = api_folding(request);
@@ -510,10 +491,12 @@ void api_handle_wait(struct api *api, const struct subject *subject,
     /* Once the node has left, `gossip leave` must come to its end. */
     bool has_room = (request->is_verb && host_departure(subject->gossip).seq > 0) ||
                     api_has_room(api, request, WATCHER_WAIT, response);
-    struct api_wait *wait = has_room ? api_wait_open(api, request, response) : nullptr;
+    struct api_wait *wait = has_room ? api_wait_open(api, request, nullptr) : nullptr;
     uint32_t timeout_ms = (uint32_t)api_number(request, "timeout_ms", DEFAULT_MS);
 
-    if (wait && read_condition(subject, request, wait, response))
+    if (has_room && !wait)
+        api_answer_failure(response, GOSSIP_ERR_NOMEM);
+    else if (wait && read_condition(subject, request, wait, response))
         api_wait_begin(wait, subject, timeout_ms, response);
     else
         api_wait_close(wait);

@@ -40,9 +40,9 @@ struct api_wait {
     enum folding folding;
 };
 
-/* Makes a wait without a condition. Returns NULL if it has answered with an error. */
+/* Makes a wait. condition may be NULL, and be set later. Returns NULL without memory. */
 struct api_wait *api_wait_open(struct api *api, const struct api_request *request,
-                               struct api_response *response);
+                               const struct api_condition *condition);
 
 /* Takes over a wait that has its condition: answers at once, or lets the response wait. */
 void api_wait_begin(struct api_wait *wait, const struct subject *subject, uint32_t timeout_ms,

@@ -10,7 +10,6 @@
 #include <string.h>
 
 #include "cmd/base/args/token.h"
-#include "cmd/base/json_writer.h"
 #include "cmd/base/now.h"
 #include "cmd/server/answers/json.h"
 #include "cmd/server/answers/log_filter.h"
@@ -284,9 +283,7 @@ static int add_mark(struct api_watch *watch, struct text *ret_line)
 {
     if (watch->has_passed)
         return add_passed(watch, ret_line);
-    json_open(ret_line, nullptr);
-    json_put_flag(ret_line, "current", true);
-    json_close(ret_line);
+    json_yes("current", ret_line);
     text_add(ret_line, "\n");
     watch->mark = 0;
     return 1;

@@ -39,15 +39,6 @@ static const char *say(const struct subject *subject, size_t member, const char 
     return step;
 }
 
-/* The number of the first peer that passes test; SIZE_MAX if none does. */
-static size_t find_member(const struct subject *subject, members_test *test)
-{
-    for (size_t i = 0; i < gossip_peer_count(subject->gossip); i++)
-        if (test(subject, i))
-            return i;
-    return SIZE_MAX;
-}
-
 static bool greets_in_vain(const struct subject *subject, size_t index)
 {
     return member_status(subject->gossip, index).greets_from != nullptr;
@@ -446,9 +437,9 @@ const char *cause_of_being_alone(const struct subject *subject, struct telling *
 {
     struct gossip_address bound = subject_address(subject);
     size_t others = subject_count_others(subject);
-    size_t greeter = find_member(subject, greets_in_vain);
-    size_t stopped = find_member(subject, has_stopped);
-    size_t unheard = find_member(subject, members_is_unheard);
+    size_t greeter = members_first(subject, greets_in_vain);
+    size_t stopped = members_first(subject, has_stopped);
+    size_t unheard = members_first(subject, members_is_unheard);
     const char *step;
 
     if (subject->is_real && loopback_lacks_address(&bound))

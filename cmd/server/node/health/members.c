@@ -24,18 +24,13 @@ struct member {
 /* Index 0 is this node. */
 static bool get_member(const struct subject *subject, size_t index, struct member *ret_member)
 {
-    struct gossip_peer peer;
+    struct gossip_peer peer = {.name = gossip_identity_name(subject->identity)};
 
-    if (index == 0) {
-        ret_member->name = gossip_identity_name(subject->identity);
-        memcpy(ret_member->key, gossip_identity_key(subject->identity), GOSSIP_KEY_SIZE);
-        ret_member->is_out = subject_is_out(subject, ret_member->key);
-        return true;
-    }
-    if (host_peer(subject->gossip, index - 1, &peer) < 0)
+    if (index > 0 && host_peer(subject->gossip, index - 1, &peer) < 0)
         return false;
     ret_member->name = peer.name;
-    memcpy(ret_member->key, peer.key, GOSSIP_KEY_SIZE);
+    memcpy(ret_member->key, index > 0 ? peer.key : gossip_identity_key(subject->identity),
+           GOSSIP_KEY_SIZE);
     ret_member->is_out = subject_is_out(subject, ret_member->key);
     return true;
 }
@@ -205,6 +200,14 @@ bool members_is_too_old(const struct subject *subject, size_t index)
     struct gossip_member member;
 
     return takes_part(subject, index, &member) && version_is_too_old(member.version);
+}
+
+size_t members_first(const struct subject *subject, members_test *test)
+{
+    for (size_t i = 0; i < gossip_peer_count(subject->gossip); i++)
+        if (test(subject, i))
+            return i;
+    return SIZE_MAX;
 }
 
 const char *members_next(const struct subject *subject, members_test *test, const uint8_t *except,

@@ -28,6 +28,14 @@ members_test members_lacks_revocation; /* As in struct gossip_member. */
 members_test members_has_overstepped;  /* Likewise, and it takes part. */
 members_test members_is_too_old;       /* It takes part, and has told such a version. */
 
+/* The number of the first peer that passes test; SIZE_MAX if none does. */
+size_t members_first(const struct subject *subject, members_test *test);
+
+static inline bool members_any(const struct subject *subject, members_test *test)
+{
+    return members_first(subject, test) != SIZE_MAX;
+}
+
 /* Finds the next peer that passes test, other than except (which may be NULL). Start with *index =
  * 0. Returns its name, or NULL at the end. */
 const char *members_next(const struct subject *subject, members_test *test, const uint8_t *except,

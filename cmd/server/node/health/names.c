@@ -32,6 +32,7 @@ struct names {
     size_t count;
     bool *is_former; /* By author number; NULL until names_fold(). */
     bool folds;
+    struct name **sorted;  /* The entries by their rank. */
     struct name entries[]; /* By author number. */
 };
 
@@ -105,6 +106,13 @@ static void show_name(struct name *name, const struct name *before, const struct
         snprintf(name->shown, sizeof(name->shown), "%s#%.*s", name->base, name->told, name->digits);
 }
 
+static void rank_names(struct names *names)
+{
+    qsort(names->sorted, names->count, sizeof(*names->sorted), compare_shown);
+    for (size_t i = 0; i < names->count; i++)
+        names->sorted[i]->rank = i;
+}
+
 int names_create(const struct gossip_author *authors, size_t count, names_first *is_first,
                  void *context, struct names **ret_names)
 {
@@ -119,6 +127,7 @@ int names_create(const struct gossip_author *authors, size_t count, names_first 
     names->count = count;
     names->is_former = nullptr;
     names->folds = false;
+    names->sorted = sorted;
     for (size_t i = 0; i < count; i++) {
         struct name *name = &names->entries[i];
         char *digits = name->digits;
@@ -144,18 +153,17 @@ int names_create(const struct gossip_author *authors, size_t count, names_first 
     for (size_t i = 0; i < count; i++)
         show_name(sorted[i], i > 0 ? sorted[i - 1] : nullptr,
                   i + 1 < count ? sorted[i + 1] : nullptr);
-    qsort(sorted, count, sizeof(*sorted), compare_shown);
-    for (size_t i = 0; i < count; i++)
-        sorted[i]->rank = i;
-    free(sorted);
+    rank_names(names);
     *ret_names = names;
     return GOSSIP_OK;
 }
 
 void names_destroy(struct names *names)
 {
-    if (names)
-        free(names->is_former);
+    if (!names)
+        return;
+    free(names->is_former);
+    free(names->sorted);
     free(names);
 }
 
@@ -206,22 +214,6 @@ int names_of(const struct gossip *gossip, struct names **ret_names)
     return error;
 }
 
-static int compare_entries(const void *a, const void *b)
-{
-    const struct name *first = a;
-    const struct name *second = b;
-
-    return strcmp(first->shown, second->shown);
-}
-
-static int compare_authors(const void *a, const void *b)
-{
-    const struct name *first = a;
-    const struct name *second = b;
-
-    return (first->author > second->author) - (first->author < second->author);
-}
-
 void names_show_all(struct names *names)
 {
     for (size_t i = 0; i < names->count; i++) {
@@ -232,10 +224,7 @@ void names_show_all(struct names *names)
         snprintf(shown, sizeof(shown), "%s%s%s", name->base, *name->base ? "#" : "?", name->digits);
         memcpy(name->shown, shown, sizeof(shown));
     }
-    qsort(names->entries, names->count, sizeof(names->entries[0]), compare_entries);
-    for (size_t i = 0; i < names->count; i++)
-        names->entries[i].rank = i;
-    qsort(names->entries, names->count, sizeof(names->entries[0]), compare_authors);
+    rank_names(names);
 }
 
 size_t names_count(const struct names *names)

@@ -113,7 +113,7 @@ size_t revocations_add_alarms(const struct subject *subject, size_t label_width,
             advice_add(subject, "; " ALARM_ADVICE, SIZE_MAX, ret_text);
         text_add(ret_text, "\n");
     }
-    if (members_next(subject, members_has_overstepped, nullptr, &(size_t){})) {
+    if (members_any(subject, members_has_overstepped)) {
         colour_add(ret_text, subject->colour, COLOUR_BAD, "alarm ", label_width);
         members_add_names(subject, members_has_overstepped, nullptr, ret_text);
         text_add(ret_text, " has signed a write beyond its limit, which was refused; no honest "

@@ -8,7 +8,6 @@
 #include "cmd/server/node/health/health.h"
 #include "cmd/server/node/health/members.h"
 #include "gossip/base/least.h"
-#include "gossip/library/admin/health.h"
 #include "gossip/library/disk/room_status.h"
 #include "gossip/library/lifecycle.h"
 #include "gossip/library/node_status.h"
@@ -62,9 +61,9 @@ static bool is_held_by_member(const struct subject *subject)
     if (!subject->pruning || subject->pruning->kept != GOSSIP_KEPT_MEMBER)
         return false;
     for (size_t i = 0; subject_member(subject, i, &member); i++) {
-        struct gossip_health health = {.size = sizeof(health)};
+        struct gossip_health health;
 
-        if (member.hold == GOSSIP_HOLD_NONE || health_judge(subject->gossip, i, &health) < 0)
+        if (member.hold == GOSSIP_HOLD_NONE || !health_of(subject, i, &health))
             continue;
         if (member.hold == GOSSIP_HOLD_OLD || health.progress >= GOSSIP_PROGRESS_BEHIND)
             return true;
@@ -91,7 +90,7 @@ static bool all_holders_run(const struct subject *subject, bool is_limited)
 static struct shown_full explain_limit(const struct subject *subject,
                                        const struct gossip_room *room)
 {
-    struct gossip_health health = {.size = sizeof(health)};
+    struct gossip_health health;
     struct host_room more = host_room(subject->gossip);
     size_t own = gossip_peer_count(subject->gossip);
     /* A higher limit helps if it adds some room, and the values take at most half of that. */
@@ -136,7 +135,7 @@ static struct shown_full explain_limit(const struct subject *subject,
             can_raise, "--store-max leaves no room beside values and other files",
             "move other files out of the node's directory, write smaller events, or ", "");
     /* Deletes at other nodes come after the puts that do not fit here. */
-    if (!more.is_over && health_judge(subject->gossip, own, &health) == GOSSIP_OK &&
+    if (!more.is_over && health_of(subject, own, &health) &&
         health.progress != GOSSIP_PROGRESS_CAUGHT_UP && health.progress != GOSSIP_PROGRESS_UNHEARD)
         return SHOWN_AT_LIMIT(
             can_raise, "the store is at --store-max, values fill it, and more events wait", "",
@@ -202,13 +201,13 @@ static struct held count_held(const struct subject *subject)
     struct gossip_member member;
 
     for (size_t i = 0; subject_member(subject, i, &member); i++) {
-        struct gossip_health health = {.size = sizeof(health)};
+        struct gossip_health health;
         uint64_t lacks = member.hold == GOSSIP_HOLD_OLD || !member.has ? all : member.lacks;
 
         if (member.is_self || member.state != GOSSIP_MEMBER_ACTIVE)
             continue;
         /* After a failed save the node has forgotten what its members have. */
-        if (member.hold == GOSSIP_HOLD_UNKNOWN && health_judge(subject->gossip, i, &health) >= 0 &&
+        if (member.hold == GOSSIP_HOLD_UNKNOWN && health_of(subject, i, &health) &&
             health.progress < GOSSIP_PROGRESS_BEHIND)
             lacks = 0;
         held.lacked = most(held.lacked, member.hold == GOSSIP_HOLD_NONE ? 0 : lacks);
