@@ -6,9 +6,6 @@
 
 #include "cmd/server/server.h"
 
-/* The monotonic clock, in the form that a store takes. */
-uint64_t loop_now_us(void *context);
-
 /* The store's waiter. On a slow disk, a thread syncs while the loop answers gets. */
 [[nodiscard]] int loop_await_sync(void *context, int (*sync)(void *file), void *file);
 

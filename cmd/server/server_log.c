@@ -58,7 +58,7 @@ static void log_ready(struct gossip_server *server)
 /* Warns about --allow-faults, so that nobody has to wonder why the node loses datagrams. */
 static void log_faults(struct gossip_server *server)
 {
-    if (!server->allows_faults)
+    if (!server->options.allow_faults)
         return;
     log_begin(server->log, MESSAGE_FAULTS_ALLOWED);
     log_add(server->log, FIELD_NEXT,

@@ -7,6 +7,9 @@
 
 #include <stdint.h>
 
+/* The monotonic clock, in the form that a store takes. */
+uint64_t process_now_us(void *context);
+
 /* Processor time, in user and kernel mode. */
 uint64_t process_cpu_us(void);
 

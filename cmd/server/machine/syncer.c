@@ -2,26 +2,19 @@
 
 #include <signal.h>
 #include <sys/eventfd.h>
-#include <time.h>
 #include <unistd.h>
+
+#include "cmd/server/machine/process.h"
 
 constexpr int SLOW_US = 2000;
 constexpr int STACK_SIZE = 262144;
 
-static uint64_t now_us(void)
-{
-    struct timespec now;
-
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
-}
-
 int syncer_run(struct syncer *syncer, int (*sync)(void *file), void *file)
 {
-    uint64_t began_us = now_us();
+    uint64_t began_us = process_now_us(nullptr);
     int result = sync(file);
 
-    syncer->took_us = now_us() - began_us;
+    syncer->took_us = process_now_us(nullptr) - began_us;
     return result;
 }
 

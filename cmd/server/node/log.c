@@ -18,6 +18,7 @@
 #include "cmd/base/json_writer.h"
 #include "cmd/base/text.h"
 #include "cmd/server/node/health/subject.h"
+#include "gossip/base/least.h"
 #include "store/base/files.h"
 
 /* The longest value of a field, in bytes as shown. At most three fields of a line can be so
@@ -323,11 +324,9 @@ static uint64_t refill(struct log *log, enum message message)
     struct kind *kind = &log->kinds[message];
     uint64_t full = budget->burst * UINT64_C(1000);
     uint64_t now = now_ms(log);
-    uint64_t passed = now - kind->at_ms < full ? now - kind->at_ms : full;
 
-    kind->allowed += passed * budget->per_second;
-    if (kind->allowed > full)
-        kind->allowed = full;
+    kind->allowed =
+        least(kind->allowed + least(now - kind->at_ms, full) * budget->per_second, full);
     kind->at_ms = now;
     return kind->allowed / 1000;
 }
