@@ -134,7 +134,6 @@ void living_judge_report(struct checker *checker, unsigned number, uint32_t even
     const struct node_record *node = &checker->nodes[number];
     const struct history_event *renewal = nullptr; /* Which still stands. */
     const struct history_event *put;
-    char text[HISTORY_TEXT_MAX];
 
     if (!living_is_expiry(&history->events[event]))
         return;
@@ -162,5 +161,5 @@ void living_judge_report(struct checker *checker, unsigned number, uint32_t even
         checker_report(
             checker, INVARIANT_LIVING,
             "the reader at n%u reports a value as deleted that was renewed in time\n  %s",
-            number + 1, checker_event_text(checker, event, text));
+            number + 1, checker_event_text(checker, event).text);
 }

@@ -383,7 +383,6 @@ static void require_read(const struct programs *programs, unsigned number)
 {
     struct checker *checker = programs->world->checker;
     const struct program *program = &programs->items[number];
-    char text[HISTORY_TEXT_MAX];
 
     for (uint32_t i = 0; i < checker->history.event_count; i++) {
         const struct history_event *event = &checker->history.events[i];
@@ -394,7 +393,7 @@ static void require_read(const struct programs *programs, unsigned number)
             !event_set_has(&program->read, i) && !counts_include(&program->lost, event))
             checker_report(checker, INVARIANT_CLOSED,
                            "the reader at n%u has skipped an event\n  %s", number + 1,
-                           checker_event_text(checker, i, text));
+                           checker_event_text(checker, i).text);
     }
 }
 

@@ -140,11 +140,10 @@ static void report_owed(struct campaign *campaign, unsigned number, const char *
                         unsigned other, uint32_t event)
 {
     struct checker *checker = campaign->world->checker;
-    char text[HISTORY_TEXT_MAX];
 
     checker_report(checker, INVARIANT_READY,
                    "n%u %s, and lacks what n%u, which answers, had at its start\n  %s", number + 1,
-                   deed, other + 1, checker_event_text(checker, event, text));
+                   deed, other + 1, checker_event_text(checker, event).text);
 }
 
 /* Returns whether any peer answers. */

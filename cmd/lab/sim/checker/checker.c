@@ -193,18 +193,28 @@ void checker_stats(const struct checker *checker, struct checker_stats *ret_stat
     ret_stats->pairs_exact = checker->history.pairs_exact;
 }
 
-const char *checker_event_text(const struct checker *checker, uint32_t event,
-                               char text[HISTORY_TEXT_MAX])
+struct history_text checker_event_text(const struct checker *checker, uint32_t event)
 {
-    history_event_text(&checker->history, event, text, HISTORY_TEXT_MAX);
-    return text;
+    struct history_text words;
+
+    history_event_text(&checker->history, event, words.text, sizeof(words.text));
+    return words;
 }
 
-const char *checker_dot_text(const struct checker *checker, uint32_t author, uint64_t seq,
-                             char text[DOT_TEXT])
+struct history_text checker_counts_text(const struct checker *checker, const struct counts *counts)
 {
-    history_dot_text(&checker->history, author, seq, text, DOT_TEXT);
-    return text;
+    struct history_text words;
+
+    history_counts_text(&checker->history, counts, words.text, sizeof(words.text));
+    return words;
+}
+
+struct dot_text checker_dot_text(const struct checker *checker, uint32_t author, uint64_t seq)
+{
+    struct dot_text words;
+
+    history_dot_text(&checker->history, author, seq, words.text, sizeof(words.text));
+    return words;
 }
 
 /* The first node with this key. */
@@ -261,20 +271,16 @@ static void apply_eviction(struct checker *checker, const struct eviction *evict
 
 void checker_renewed(struct checker *checker, const uint8_t *secret)
 {
-    checker->gates = room_for(checker->gates, &checker->gate_capacity, checker->gate_count + 1,
-                              sizeof(*checker->gates));
-    memcpy(checker->gates[checker->gate_count++], secret, sizeof(*checker->gates));
+    memcpy(*ROOM_ADD(checker->gates, checker->gate_count, checker->gate_capacity), secret,
+           sizeof(*checker->gates));
 }
 
 void checker_evicted(struct checker *checker, const uint8_t *bytes, size_t size)
 {
-    struct eviction *eviction;
-    bool is_eviction;
+    struct eviction *eviction =
+        ROOM_ADD(checker->evictions, checker->eviction_count, checker->eviction_capacity);
+    bool is_eviction = eviction_read(checker->crypto, bytes, size, eviction);
 
-    checker->evictions = room_for(checker->evictions, &checker->eviction_capacity,
-                                  checker->eviction_count + 1, sizeof(*checker->evictions));
-    eviction = &checker->evictions[checker->eviction_count++];
-    is_eviction = eviction_read(checker->crypto, bytes, size, eviction);
     assert(is_eviction);
     for (uint32_t i = 0; i < checker->history.author_count; i++)
         apply_eviction(checker, eviction, i);
@@ -308,20 +314,20 @@ void checker_save_cut(struct checker *checker, unsigned number, uint32_t author,
     struct node_record *node = &checker->nodes[number];
     uint64_t before = counts_get(&node->cuts, author);
     uint64_t have = checker_have(node, author);
-    char dot[DOT_TEXT];
+    struct dot_text dot;
 
     checker->stats.checks++;
     if (cut == before)
         return;
-    checker_dot_text(checker, author, cut, dot);
+    dot = checker_dot_text(checker, author, cut);
     if (cut == 0 || (before != 0 && cut > before)) {
         checker_report(checker, INVARIANT_MONOTONIC,
-                       "n%u cuts at %s, and has cut that author at seq %" PRIu64, number + 1, dot,
-                       before);
+                       "n%u cuts at %s, and has cut that author at seq %" PRIu64, number + 1,
+                       dot.text, before);
     } else if (!is_reason_to_cut(checker, author, cut)) {
         checker_report(checker, INVARIANT_ORDER,
                        "n%u cuts at %s, a dot of one content that no eviction names", number + 1,
-                       dot);
+                       dot.text);
     } else {
         counts_set(&node->cuts, author, cut);
         node->cut_ms = checker->time_ms;
@@ -433,9 +439,7 @@ void checker_learn_author(struct checker *checker, unsigned number,
                            "n%u gives author number %" PRIu32 " twice", number + 1, record->number);
         return;
     }
-    node->numbers = room_for(node->numbers, &node->number_capacity, node->number_count + 1,
-                             sizeof(*node->numbers));
-    node->numbers[node->number_count++] = author;
+    *ROOM_ADD(node->numbers, node->number_count, node->number_capacity) = author;
     /* A store can name the epoch that the node writes in. If it does not, that is the last one.
      * After a renewal of the node's key, it still names an epoch of the old key. */
     is_named = node->has_epoch && memcmp(node->epoch, record->epoch, GOSSIP_EPOCH_SIZE) == 0;
@@ -468,9 +472,7 @@ void checker_hold(struct checker *checker, struct node_record *node, uint32_t ev
 
 void checker_deliver(struct checker *checker, struct node_record *node, uint32_t event)
 {
-    node->deliveries = room_for(node->deliveries, &node->delivery_capacity,
-                                node->delivery_count + 1, sizeof(*node->deliveries));
-    node->deliveries[node->delivery_count++] = event;
+    *ROOM_ADD(node->deliveries, node->delivery_count, node->delivery_capacity) = event;
     if (event == HISTORY_NONE)
         return;
     checker_hold(checker, node, event);
@@ -498,7 +500,6 @@ void checker_forget_deliveries(struct checker *checker, unsigned number, size_t 
                                bool is_set_back)
 {
     struct node_record *node = &checker->nodes[number];
-    char text[HISTORY_TEXT_MAX];
 
     while (node->delivery_count > count) {
         uint32_t event = node->deliveries[--node->delivery_count];
@@ -525,7 +526,7 @@ void checker_forget_deliveries(struct checker *checker, unsigned number, size_t 
         if (forgotten->is_shown) {
             checker_report(checker, INVARIANT_DURABLE,
                            "n%u has shown an event of its own and lost it\n  %s", number + 1,
-                           checker_event_text(checker, event, text));
+                           checker_event_text(checker, event).text);
             return;
         }
         history_forget(&checker->history, event);
@@ -586,9 +587,7 @@ static void save_event(struct checker *checker, unsigned number,
     struct history *history = &checker->history;
     struct node_record *node = &checker->nodes[number];
     uint32_t author = checker_author(node, record->author);
-    char text[HISTORY_TEXT_MAX];
-    char other_text[HISTORY_TEXT_MAX];
-    char dot[DOT_TEXT];
+    struct dot_text dot;
     bool is_written = false;
     uint64_t excused;
     uint64_t cut;
@@ -601,19 +600,19 @@ static void save_event(struct checker *checker, unsigned number,
                        number + 1, record->author);
         return;
     }
-    checker_dot_text(checker, author, record->seq, dot);
+    dot = checker_dot_text(checker, author, record->seq);
     checker->stats.checks += 5;
     event = checker_held_event(node, author, record->seq);
     if (event != HISTORY_NONE) {
         /* An event may be saved again, for example to add its seal. */
         if (!checker_is_same(&history->events[event], record))
             checker_report(checker, INVARIANT_NO_REUSE, "n%u saves %s again, and not the same",
-                           number + 1, dot);
+                           number + 1, dot.text);
         return;
     }
     if (record->seq != counts_get(&node->have, author) + 1) {
         checker_report(checker, INVARIANT_CLOSED, "n%u delivers %s after seq %" PRIu64, number + 1,
-                       dot, counts_get(&node->have, author));
+                       dot.text, counts_get(&node->have, author));
         return;
     }
     /* An aged world only pretends earlier deliveries, so a core that is rebuilt before its first
@@ -623,7 +622,7 @@ static void save_event(struct checker *checker, unsigned number,
     if (record->delivery != node->delivered_before + node->delivery_count + 1) {
         checker_report(checker, INVARIANT_CLOSED,
                        "n%u gives %s delivery number %" PRIu64 ", and the last was %" PRIu64,
-                       number + 1, dot, record->delivery,
+                       number + 1, dot.text, record->delivery,
                        node->delivered_before + node->delivery_count);
         return;
     }
@@ -632,7 +631,8 @@ static void save_event(struct checker *checker, unsigned number,
     cut = counts_get(&node->cuts_before, author);
     if (cut != 0 && record->seq >= cut) {
         checker_report(checker, INVARIANT_CLOSED,
-                       "n%u delivers %s, and has cut its author at %" PRIu64, number + 1, dot, cut);
+                       "n%u delivers %s, and has cut its author at %" PRIu64, number + 1, dot.text,
+                       cut);
         return;
     }
     event = history_find_content(history, author, record->seq, record->hash);
@@ -646,7 +646,7 @@ static void save_event(struct checker *checker, unsigned number,
         history->events[event].before != checker_held_event(node, author, record->seq - 1)) {
         checker_report(checker, INVARIANT_BYTES,
                        "n%u saves other bytes, or after another event, than the author wrote\n  %s",
-                       number + 1, checker_event_text(checker, event, text));
+                       number + 1, checker_event_text(checker, event).text);
         return;
     }
     if (history->events[event].node != number)
@@ -658,8 +658,8 @@ static void save_event(struct checker *checker, unsigned number,
         checker_report(checker, INVARIANT_CLOSED,
                        "n%u delivers the second without the first, which was before it\n"
                        "  %s\n  %s",
-                       number + 1, checker_event_text(checker, missing, other_text),
-                       checker_event_text(checker, event, text));
+                       number + 1, checker_event_text(checker, missing).text,
+                       checker_event_text(checker, event).text);
         return;
     }
     if (!is_written) {
@@ -677,7 +677,6 @@ static void save_clock(struct checker *checker, unsigned number,
     struct node_record *node = &checker->nodes[number];
     uint32_t author = checker_author(node, record->number);
     uint64_t have = author == HISTORY_NONE ? 0 : counts_get(&node->have, author);
-    char dot[DOT_TEXT];
 
     checker->stats.checks++;
     if (record->floor != counts_get(&node->floors, author))
@@ -687,7 +686,7 @@ static void save_clock(struct checker *checker, unsigned number,
         checker_report(checker, INVARIANT_DURABLE,
                        "n%u saves the clock entry %s, and with this save it holds that author's "
                        "first %" PRIu64 " events",
-                       number + 1, checker_dot_text(checker, author, record->have, dot), have);
+                       number + 1, checker_dot_text(checker, author, record->have).text, have);
 }
 
 /* Checks the boot that a node saves. Each process adds one. If the disk was set back, peers tell
@@ -748,7 +747,6 @@ static void check_clock_saved(struct checker *checker, unsigned number,
                               const struct gossip_record *records, size_t count)
 {
     const struct node_record *node = &checker->nodes[number];
-    char dot[DOT_TEXT];
 
     for (size_t i = 0; i < count; i++) {
         bool found = false;
@@ -763,7 +761,8 @@ static void check_clock_saved(struct checker *checker, unsigned number,
                            "n%u saves %s without the clock entry that counts it", number + 1,
                            checker_dot_text(checker,
                                             checker_author(node, records[i].as.event.author),
-                                            records[i].as.event.seq, dot));
+                                            records[i].as.event.seq)
+                               .text);
     }
 }
 

@@ -488,9 +488,6 @@ void checker_read_log(struct checker *checker, unsigned node, struct gossip *gos
  * back or its key was evicted. */
 bool checker_agree(const struct checker *checker, const unsigned *nodes, size_t count);
 
-void checker_floor_text(const struct checker *checker, unsigned node,
-                        char ret_text[HISTORY_TEXT_MAX]);
-
 /* Whether a fork below a floor explains that these nodes do not agree. is_noticed: at least two of
  * them show a gap that lasts. Notes the excuse. */
 bool checker_excuse_apart(struct checker *checker, const unsigned *nodes, size_t count,

@@ -6,8 +6,6 @@
 
 #include <string.h>
 
-#include "gossip/format/frame.h"
-
 static const struct history_event *event_at(const struct checker *checker, uint32_t number)
 {
     return &checker->history.events[number];
@@ -43,14 +41,9 @@ static uint32_t next_issue(const struct checker *checker, uint32_t before)
 /* Whether write is no copy, has the key of put, covers its dot, and does not spare it. */
 static bool covers(const struct history_event *write, const struct history_event *put)
 {
-    if (write == put || write->supersedes != nullptr || put->key == nullptr ||
-        !history_has_key(write, put->key) || !counts_include(&write->claimed, put))
-        return false;
-    for (size_t i = 0; i < write->beside_count; i++) {
-        if (memcmp(write->beside + i * BESIDE_HASH_SIZE, put->hash, BESIDE_HASH_SIZE) == 0)
-            return false;
-    }
-    return true;
+    return write != put && write->supersedes == nullptr && put->key != nullptr &&
+           history_has_key(write, put->key) && counts_include(&write->claimed, put) &&
+           !history_spares(write, put);
 }
 
 /* The same, and its writer had this very event, not another one under that dot. */
@@ -212,13 +205,6 @@ struct ending {
     struct event_set shown_issues;
 };
 
-static bool is_evicted(const struct checker *checker, const struct history_event *event)
-{
-    uint64_t evicted = checker->history.authors[event->author].evicted;
-
-    return evicted != 0 && event->seq >= evicted;
-}
-
 /* Whether the author can write an event again: it takes part, and has not left in that branch. */
 static bool has_writer(const struct ending *ending, uint32_t number)
 {
@@ -252,7 +238,7 @@ static enum checker_excuse why_gone(const struct ending *ending, uint32_t origin
                 excuse = EXCUSE_OWNER_GONE;
         } else if (checker->nodes[event->node].is_liar) {
             excuse = EXCUSE_LIAR;
-        } else if (is_evicted(checker, event)) {
+        } else if (history_is_evicted(&checker->history, event)) {
             excuse = EXCUSE_EVICTION;
         } else if (!has_writer(ending, i)) {
             excuse = EXCUSE_OWNER_GONE;
@@ -310,7 +296,7 @@ static enum checker_excuse why_lost(const struct ending *ending, uint32_t put)
     for (uint32_t i = put; i < checker->history.event_count; i++) {
         const struct history_event *write = event_at(checker, i);
 
-        if (write->is_pruned && is_evicted(checker, write) &&
+        if (write->is_pruned && history_is_evicted(&checker->history, write) &&
             history_is_contested(&checker->history, write->author, write->seq) &&
             has_seen(checker, i, put))
             return EXCUSE_EVICTION;
@@ -345,7 +331,6 @@ static void judge(const struct ending *ending, unsigned number, enum checker_exc
                   uint32_t put, uint32_t write)
 {
     struct checker *checker = ending->checker;
-    char texts[2][HISTORY_TEXT_MAX];
 
     if (excuse == EXCUSES)
         excuse = why_unmended(checker, event_at(checker, put)->key);
@@ -354,13 +339,13 @@ static void judge(const struct ending *ending, unsigned number, enum checker_exc
     else if (write == HISTORY_NONE)
         checker_report(checker, INVARIANT_FINALITY,
                        "n%u does not show a put that a node has had and no writer has seen\n  %s",
-                       number + 1, checker_event_text(checker, put, texts[0]));
+                       number + 1, checker_event_text(checker, put).text);
     else
         checker_report(
             checker, INVARIANT_FINALITY,
             "n%u shows the first, although the writer of the second has seen it\n  %s\n  %s",
-            number + 1, checker_event_text(checker, put, texts[0]),
-            checker_event_text(checker, write, texts[1]));
+            number + 1, checker_event_text(checker, put).text,
+            checker_event_text(checker, write).text);
 }
 
 static void judge_put(const struct ending *ending, unsigned number, uint32_t put)

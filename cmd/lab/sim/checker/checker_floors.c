@@ -66,13 +66,6 @@ void checker_raise_floor(struct checker *checker, unsigned number, uint32_t last
     }
 }
 
-void checker_floor_text(const struct checker *checker, unsigned number,
-                        char ret_text[HISTORY_TEXT_MAX])
-{
-    history_counts_text(&checker->history, &checker->nodes[number].floors, ret_text,
-                        HISTORY_TEXT_MAX);
-}
-
 int checker_read_marks(struct gossip_table *table, struct floor_marks *ret_marks)
 {
     struct writer blob = {};
@@ -128,10 +121,8 @@ int checker_load_floors(struct checker *checker, unsigned number, const struct c
 
 static void report(struct checker *checker, unsigned number, const char *what, uint32_t event)
 {
-    char text[HISTORY_TEXT_MAX];
-
     checker_report(checker, INVARIANT_RETENTION, "n%u %s\n  %s", number + 1, what,
-                   checker_event_text(checker, event, text));
+                   checker_event_text(checker, event).text);
 }
 
 void checker_set_retention(struct checker *checker, const struct gossip_retention *retention)
@@ -499,9 +490,8 @@ bool checker_may_lack(const struct checker *checker, unsigned number,
         return true;
     for (size_t i = 0; i < history->event_count; i++) {
         const struct history_event *other = &history->events[i];
-        uint64_t evicted = history->authors[other->author].evicted;
-        bool is_taken_back = evicted != 0 && other->seq >= evicted &&
-                             checker_is_cut(node, other->author, other->seq);
+        bool is_taken_back =
+            history_is_evicted(history, other) && checker_is_cut(node, other->author, other->seq);
 
         if ((other->has_met_limit || (other->has_met_full && (is_catching_up || is_taken_back)) ||
              (other->is_pruned && history_is_contested(history, other->author, other->seq))) &&
@@ -540,17 +530,6 @@ static bool is_apart_unnoticed(const struct node_record *a, const struct node_re
     return checker_is_cut(a, author, counts_get(&a->floors, author)) && is_apart(a, b, author);
 }
 
-/* A member that lies can confirm a branch that it does not have. The owner then keeps that branch.
- */
-static bool has_liar(const struct checker *checker)
-{
-    for (unsigned i = 0; i < checker->node_max; i++) {
-        if (checker->nodes[i].is_liar)
-            return true;
-    }
-    return false;
-}
-
 void checker_note_false_receipt(struct checker *checker, unsigned node)
 {
     for (size_t i = 0; i < checker->history.author_count; i++) {
@@ -560,6 +539,8 @@ void checker_note_false_receipt(struct checker *checker, unsigned node)
     }
 }
 
+/* A member that lies can confirm a branch that it does not have. The owner then keeps that branch.
+ */
 bool checker_excuse_apart(struct checker *checker, const unsigned *nodes, size_t count,
                           bool is_noticed)
 {
@@ -567,7 +548,7 @@ bool checker_excuse_apart(struct checker *checker, const unsigned *nodes, size_t
         for (size_t i = 0; i < count * count; i++) {
             if (!(is_noticed ? is_apart : is_apart_unnoticed)(
                     &checker->nodes[nodes[i / count]], &checker->nodes[nodes[i % count]], author) ||
-                !(checker_is_split(checker, author) || (is_noticed && has_liar(checker))))
+                !(checker_is_split(checker, author) || (is_noticed && checker->has_liar)))
                 continue;
             checker->stats.excuses[checker_is_split(checker, author) ? EXCUSE_APART : EXCUSE_LIAR] =
                 true;

@@ -25,12 +25,10 @@ static bool is_covered(const struct checker *checker, uint32_t number)
 
 void checker_check_covered(struct checker *checker, unsigned number, uint32_t event)
 {
-    char text[HISTORY_TEXT_MAX];
-
     if (!is_covered(checker, event))
         checker_report(checker, INVARIANT_LIMITS,
                        "n%u saves an event beyond its author's limit\n  %s", number + 1,
-                       checker_event_text(checker, event, text));
+                       checker_event_text(checker, event).text);
 }
 
 bool checker_is_beyond(const struct checker *checker, unsigned number, struct gossip_dot dot)

@@ -183,8 +183,8 @@ bool checker_is_abandoned(struct checker *checker, unsigned number,
     const struct history_author *author = &checker->history.authors[event->author];
     const struct gossip_identity *owner = checker->nodes[author->node].identity;
 
-    return (author->evicted != 0 && event->seq >= author->evicted) ||
-           checker_is_evicted(checker, owner) || has_left(checker, number, owner->key);
+    return history_is_evicted(&checker->history, event) || checker_is_evicted(checker, owner) ||
+           has_left(checker, number, owner->key);
 }
 
 void checker_rebooted(struct checker *checker, unsigned number)
@@ -212,7 +212,6 @@ static bool has_had_dot(const struct checker *checker, const struct node_record 
 void checker_check_guard(struct checker *checker, unsigned number, uint32_t taken)
 {
     struct node_record *node = &checker->nodes[number];
-    char text[HISTORY_TEXT_MAX];
 
     if (!node->is_guarded)
         return;
@@ -226,7 +225,7 @@ void checker_check_guard(struct checker *checker, unsigned number, uint32_t take
         if (pair_of(checker, number, i)->was_member) {
             checker_report(checker, INVARIANT_NO_REUSE,
                            "n%u is restorable, and uses a dot again that n%u has\n  %s", number + 1,
-                           i + 1, checker_event_text(checker, taken, text));
+                           i + 1, checker_event_text(checker, taken).text);
             return;
         }
         checker->stats.forks_past_strangers++;
@@ -282,10 +281,8 @@ static bool is_renewed(const struct checker *checker, unsigned number, uint32_t 
 {
     const struct history *history = &checker->history;
     const struct history_event *put = &history->events[event];
-    struct frame frame;
 
-    if (!checker_is_own(checker, number, put->author) || put->payload == nullptr ||
-        !frame_read(put->body, put->size, &frame) || frame_ttl_ms(&frame) == 0)
+    if (!checker_is_own(checker, number, put->author) || put->ttl_ms == 0)
         return false;
     for (uint32_t i = event + 1; i < history->event_count; i++) {
         if (event_set_has(&checker->nodes[number].delivered, i) &&
@@ -299,8 +296,6 @@ static bool is_renewed(const struct checker *checker, unsigned number, uint32_t 
 /* No node takes a limited one's floor, so what that prunes must be at an unlimited one. */
 static void check_unlimited_holder(struct checker *checker, unsigned number, uint32_t event)
 {
-    char text[HISTORY_TEXT_MAX];
-
     for (unsigned i = 0; i < checker->node_max; i++) {
         const struct gossip_identity *identity = checker->nodes[i].identity;
 
@@ -310,12 +305,11 @@ static void check_unlimited_holder(struct checker *checker, unsigned number, uin
     }
     checker_report(checker, INVARIANT_LIMITS,
                    "n%u is limited, and prunes an event that no unlimited member has\n  %s",
-                   number + 1, checker_event_text(checker, event, text));
+                   number + 1, checker_event_text(checker, event).text);
 }
 
 void checker_check_holders(struct checker *checker, unsigned number, uint32_t event)
 {
-    char text[HISTORY_TEXT_MAX];
     bool is_alone = true;
     bool is_held = false;
     bool are_absent = true;
@@ -337,7 +331,7 @@ void checker_check_holders(struct checker *checker, unsigned number, uint32_t ev
                 pair->present_ms > checker->nodes[number].running_ms)
                 checker_report(checker, INVARIANT_RETENTION,
                                "n%u prunes an event that n%u lacks, which is present\n  %s",
-                               number + 1, i + 1, checker_event_text(checker, event, text));
+                               number + 1, i + 1, checker_event_text(checker, event).text);
         }
     }
     if (checker->nodes[number].identity->certificate.limit.is_set)
@@ -347,7 +341,7 @@ void checker_check_holders(struct checker *checker, unsigned number, uint32_t ev
         !(checker->is_forced && are_absent && is_renewed(checker, number, event)))
         checker_report(checker, INVARIANT_RETENTION,
                        "n%u prunes an event that no other member has\n  %s", number + 1,
-                       checker_event_text(checker, event, text));
+                       checker_event_text(checker, event).text);
 }
 
 void checker_received(struct checker *checker, unsigned number, struct gossip_dot dot,
@@ -355,7 +349,6 @@ void checker_received(struct checker *checker, unsigned number, struct gossip_do
 {
     const struct node_record *node = &checker->nodes[number];
     uint32_t event = checker_held_event(node, checker_author(node, dot.author), dot.seq);
-    char text[HISTORY_TEXT_MAX];
     uint64_t holders = 0;
 
     if (event == HISTORY_NONE)
@@ -371,7 +364,7 @@ void checker_received(struct checker *checker, unsigned number, struct gossip_do
     if (count != holders)
         checker_report(checker, INVARIANT_RETENTION,
                        "n%u says that %d members have an event, and %d have\n  %s", number + 1,
-                       (int)count, (int)holders, checker_event_text(checker, event, text));
+                       (int)count, (int)holders, checker_event_text(checker, event).text);
 }
 
 /* Asks about the newest event of an author, which members are most likely to lack. */

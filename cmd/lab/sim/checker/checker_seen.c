@@ -7,8 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "gossip/format/frame.h"
-
 /* Some events and their past. The two differ only where events are contested: there the result
  * depends on the branch that a clock means, and on when the node has learnt of the cut. */
 struct past {
@@ -140,7 +138,6 @@ static void narrow_past(struct checker *checker, unsigned number, uint32_t writt
     struct history *history = &checker->history;
     struct history_event *event = &history->events[written];
     struct past past = {};
-    char texts[2][HISTORY_TEXT_MAX];
 
     add_with_past(history, event->before, &past.least);
     counts_merge(&past.least, &cursor->least);
@@ -161,10 +158,10 @@ static void narrow_past(struct checker *checker, unsigned number, uint32_t writt
     counts_set(&event->truth, event->author, event->seq - 1);
     checker->stats.checks++;
     if (!counts_cover(&event->truth, &past.least) || !counts_cover(&past.most, &event->truth)) {
-        history_counts_text(history, &past.most, texts[0], sizeof(texts[0]));
         checker_report(checker, INVARIANT_CAUSAL,
-                       "n%u writes an event whose writer had seen %s\n  %s", number + 1, texts[0],
-                       checker_event_text(checker, written, texts[1]));
+                       "n%u writes an event whose writer had seen %s\n  %s", number + 1,
+                       checker_counts_text(checker, &past.most).text,
+                       checker_event_text(checker, written).text);
     }
     for (uint32_t i = 0; i < written; i++) {
         if (!counts_include(&event->truth, &history->events[i]))
@@ -308,15 +305,6 @@ static struct checker_request request_of(const struct checker *checker, struct g
     return (struct checker_request){.publication = &plain};
 }
 
-static uint64_t ttl_of(const struct history_event *event)
-{
-    struct frame frame;
-
-    return event->payload != nullptr && frame_read(event->body, event->size, &frame)
-               ? frame_ttl_ms(&frame)
-               : 0;
-}
-
 /* A node deletes by itself only a value with a ttl, and spares the other values of its key. */
 static void check_expiry(struct checker *checker, unsigned number,
                          const struct history_event *event, struct gossip_dot dot)
@@ -328,7 +316,7 @@ static void check_expiry(struct checker *checker, unsigned number,
     struct event_list writes;
 
     checker->stats.checks++;
-    if (ttl_of(value) == 0 || event->payload != nullptr || !history_has_key(event, value->key) ||
+    if (value->ttl_ms == 0 || event->payload != nullptr || !history_has_key(event, value->key) ||
         !history_replaces(event, value)) {
         checker_report_pair(checker, number, "writes an event that does not end the second's ttl",
                             event, value);
@@ -352,7 +340,6 @@ void checker_check_request(struct checker *checker, unsigned number, uint32_t wr
     const struct checker_request request = request_of(checker, dot);
     const struct gossip_publication *publication = request.publication;
     struct history_event *event = &checker->history.events[written];
-    char text[HISTORY_TEXT_MAX];
 
     event->is_apart = publication == nullptr || publication->received_by > 0;
     if (publication == nullptr) {
@@ -368,15 +355,15 @@ void checker_check_request(struct checker *checker, unsigned number, uint32_t wr
     checker->stats.additions += publication->adds != 0;
     if (!(publication->adds ? history_note_addition(&checker->history, event, publication)
                             : history_has_key(event, publication->key)) ||
-        ttl_of(event) != publication->ttl_ms ||
+        event->ttl_ms != publication->ttl_ms ||
         (event->key != nullptr && publication->deletes != (event->payload == nullptr)))
         checker_report(checker, INVARIANT_VALUES,
                        "n%u writes another put or delete than it was asked to\n  %s", number + 1,
-                       checker_event_text(checker, written, text));
+                       checker_event_text(checker, written).text);
     else if (!checker_holds_seen(checker, number, publication))
         checker_report(checker, INVARIANT_VALUES,
                        "n%u writes an event, and lacks one that its writer had seen\n  %s",
-                       number + 1, checker_event_text(checker, written, text));
+                       number + 1, checker_event_text(checker, written).text);
     else
         check_seen(checker, number, written, &request);
 }
@@ -494,7 +481,6 @@ void checker_read_cursor(struct checker *checker, unsigned number, const char *c
     const struct history *history = &checker->history;
     struct token token = checker_token(checker, number, TOKEN_CURSOR, cursor);
     struct counts covered = {};
-    char text[HISTORY_TEXT_MAX];
 
     checker->stats.checks++;
     for (size_t i = 0; i < token.count; i++) {
@@ -517,7 +503,7 @@ void checker_read_cursor(struct checker *checker, unsigned number, const char *c
             checker_report(checker, INVARIANT_VALUES, "the cursor of n%u %s\n  %s", number + 1,
                            is_shown ? "leaves out an event that was shown"
                                     : "covers an event that was not shown",
-                           checker_event_text(checker, node->deliveries[i], text));
+                           checker_event_text(checker, node->deliveries[i]).text);
     }
     counts_clear(&covered);
     token_clear(&token);

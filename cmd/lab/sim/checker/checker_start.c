@@ -132,7 +132,6 @@ static int walk_event(void *context, const struct gossip_record *record)
     const struct gossip_event_record *event = &record->as.event;
     uint32_t author = checker_author(node, event->author);
     uint32_t known;
-    char text[HISTORY_TEXT_MAX];
 
     checker->stats.checks++;
     if (event->seq <= counts_get(&walk->floors, author) || is_closed(walk, author))
@@ -153,13 +152,13 @@ static int walk_event(void *context, const struct gossip_record *record)
         checker->history.events[known].seq != event->seq) {
         checker_report(checker, INVARIANT_DURABLE,
                        "n%u holds as delivery number %" PRIu64 " another event than it saved\n  %s",
-                       walk->number + 1, event->delivery, checker_event_text(checker, known, text));
+                       walk->number + 1, event->delivery, checker_event_text(checker, known).text);
         return 1;
     }
     if (!checker_is_same(&checker->history.events[known], event)) {
         checker_report(checker, INVARIANT_BYTES,
                        "n%u holds other bytes than the author wrote\n  %s", walk->number + 1,
-                       checker_event_text(checker, known, text));
+                       checker_event_text(checker, known).text);
         return 1;
     }
     counts_set(&walk->have, author, event->seq);
@@ -193,17 +192,12 @@ static int walk_store(struct walk *walk, struct gossip_store *store)
     if (marks.last_gone > 0)
         note_first_delivery(walk, marks.last_gone);
     pass_pruned(walk, marks.last_gone);
-    if (checker->violation.invariant == INVARIANT_NONE && !counts_equal(&walk->have, &walk->rows)) {
-        char have[HISTORY_TEXT_MAX];
-        char rows[HISTORY_TEXT_MAX];
-
-        history_counts_text(&checker->history, &walk->have, have, sizeof(have));
-        history_counts_text(&checker->history, &walk->rows, rows, sizeof(rows));
+    if (checker->violation.invariant == INVARIANT_NONE && !counts_equal(&walk->have, &walk->rows))
         checker_report(checker, INVARIANT_DURABLE,
                        "the clock that n%u has stored is not that of its events\n"
                        "  clock  %s\n  events %s",
-                       walk->number + 1, rows, have);
-    }
+                       walk->number + 1, checker_counts_text(checker, &walk->rows).text,
+                       checker_counts_text(checker, &walk->have).text);
     return GOSSIP_OK;
 }
 
@@ -219,13 +213,12 @@ static void walk_clear(struct walk *walk)
 static void check_kept(struct checker *checker, const struct walk *walk)
 {
     const struct node_record *node = &checker->nodes[walk->number];
-    char text[HISTORY_TEXT_MAX];
 
     if (walk->count < node->known_count)
         checker_report(checker, INVARIANT_DURABLE,
                        "n%u has lost what it had saved: %zu of %zu deliveries are left\n  %s",
                        walk->number + 1, walk->count, node->known_count,
-                       checker_event_text(checker, node->deliveries[walk->count], text));
+                       checker_event_text(checker, node->deliveries[walk->count]).text);
     else if (walk->count != node->known_count && walk->count != node->delivery_count)
         checker_report(checker, INVARIANT_DURABLE,
                        "n%u holds a part of a save: %zu deliveries, of %zu before it and %zu "
@@ -239,12 +232,11 @@ static void check_kept(struct checker *checker, const struct walk *walk)
     for (uint32_t i = 0; i < node->cuts_durable.capacity; i++) {
         uint64_t saved = node->cuts_durable.items[i];
         uint64_t stored = counts_get(&walk->cuts, i);
-        char dot[DOT_TEXT];
 
         if (saved != 0 && (stored == 0 || stored > saved))
             checker_report(checker, INVARIANT_MONOTONIC,
                            "n%u starts with a cut at seq %" PRIu64 ", having saved one at %s",
-                           walk->number + 1, stored, checker_dot_text(checker, i, saved, dot));
+                           walk->number + 1, stored, checker_dot_text(checker, i, saved).text);
     }
 }
 
@@ -274,13 +266,12 @@ static void set_back(struct checker *checker, unsigned number, enum checker_disk
 }
 
 /* If a save of unknown outcome is not in the store, it has opened no epoch either. */
-static void settle_epoch(struct node_record *node, uint32_t stored)
+static void settle_epoch(struct node_record *node)
 {
-    if (node->is_unknown && stored == node->own_before) {
+    if (node->is_unknown && node->own == node->own_before) {
         node->epochs = node->epochs_before;
         node->must_open = node->must_open_before;
     }
-    node->own = stored;
 }
 
 int checker_started(struct checker *checker, unsigned number, struct gossip_store *store,
@@ -315,7 +306,7 @@ int checker_started(struct checker *checker, unsigned number, struct gossip_stor
         node->delivered_before = checker->delivered_before;
     checker->stats.restarts++;
     node->starts++;
-    settle_epoch(node, node->own);
+    settle_epoch(node);
     node->epochs_told = node->epochs;
     if (disk == CHECKER_AS_IT_WAS)
         check_kept(checker, &walk);

@@ -91,7 +91,6 @@ struct node_record {
     bool is_away;    /* It never starts again. */
     bool is_unknown; /* A save has failed, and its outcome is unknown. This process must show
                         nothing any more. */
-    size_t relations_asked;
     struct counts floors;
     struct counts floors_tried; /* With its last commit, whose outcome may be unknown. */
     bool had_floor;             /* At any time. */
@@ -165,11 +164,16 @@ struct checker {
     struct wire_arena arena;
 };
 
-/* An event or a dot in words. They return text. */
-const char *checker_event_text(const struct checker *checker, uint32_t event,
-                               char text[HISTORY_TEXT_MAX]);
-const char *checker_dot_text(const struct checker *checker, uint32_t author, uint64_t seq,
-                             char text[DOT_TEXT]);
+/* An event, a clock or a dot in words. */
+struct history_text {
+    char text[HISTORY_TEXT_MAX];
+};
+struct dot_text {
+    char text[DOT_TEXT];
+};
+struct history_text checker_event_text(const struct checker *checker, uint32_t event);
+struct history_text checker_counts_text(const struct checker *checker, const struct counts *counts);
+struct dot_text checker_dot_text(const struct checker *checker, uint32_t author, uint64_t seq);
 
 /* The history's number for the node's author number; HISTORY_NONE: the node has no such author. */
 static inline uint32_t checker_author(const struct node_record *node, uint32_t number)

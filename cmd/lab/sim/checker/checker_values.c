@@ -20,11 +20,10 @@ void checker_report_pair(struct checker *checker, unsigned number, const char *w
                          const struct history_event *first, const struct history_event *second)
 {
     const struct history_event *events = checker->history.events;
-    char texts[2][HISTORY_TEXT_MAX];
 
     checker_report(checker, INVARIANT_VALUES, "n%u %s\n  %s\n  %s", number + 1, what,
-                   checker_event_text(checker, (uint32_t)(first - events), texts[0]),
-                   checker_event_text(checker, (uint32_t)(second - events), texts[1]));
+                   checker_event_text(checker, (uint32_t)(first - events)).text,
+                   checker_event_text(checker, (uint32_t)(second - events)).text);
 }
 
 struct event_list checker_writes_of(const struct checker *checker, unsigned number, const char *key)
@@ -174,7 +173,6 @@ static int read_key(struct checker *checker, unsigned number, const struct gossi
     for (size_t i = 0; i < siblings.count && found >= 0; i++) {
         const struct history_event *event = siblings.events[i];
         struct gossip_value value = {.size = sizeof(value)};
-        char text[HISTORY_TEXT_MAX];
 
         if (event->payload == nullptr && !query->with_deletes)
             continue;
@@ -186,7 +184,7 @@ static int read_key(struct checker *checker, unsigned number, const struct gossi
                 checker, INVARIANT_VALUES,
                 "n%u does not show this in place %zu of a key with %zu values\n  %s", number + 1,
                 shown + 1, puts,
-                checker_event_text(checker, (uint32_t)(event - checker->history.events), text));
+                checker_event_text(checker, (uint32_t)(event - checker->history.events)).text);
         shown++;
     }
     if (found >= 0 && (shown > 0 || query->match == GOSSIP_MATCH_KEY)) {

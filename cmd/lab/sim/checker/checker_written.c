@@ -19,7 +19,6 @@ static void check_stamp(struct checker *checker, unsigned number, uint32_t event
     struct node_record *node = &checker->nodes[number];
     uint64_t stamp = checker->history.events[event].hlc;
     uint64_t wall_ms = node->wall_ms < hlc_ms(INT64_MAX) ? node->wall_ms : hlc_ms(INT64_MAX);
-    char text[HISTORY_TEXT_MAX];
 
     checker->stats.checks += 3;
     if (stamp <= node->hlc_least || hlc_ms(stamp) < wall_ms)
@@ -27,19 +26,19 @@ static void check_stamp(struct checker *checker, unsigned number, uint32_t event
                        "n%u writes with stamp %" PRIx64 " at %" PRIx64
                        " by its wall clock, after stamp %" PRIx64 "\n  %s",
                        number + 1, stamp, hlc_make(node->wall_ms, 0), node->hlc_least,
-                       checker_event_text(checker, event, text));
+                       checker_event_text(checker, event).text);
     else if (hlc_ms(stamp) > node->wall_most_ms + GOSSIP_HLC_AHEAD_MS + 1)
         checker_report(checker, INVARIANT_BOUNDS,
                        "n%u writes with stamp %" PRIx64
                        ", and its wall clock was never past %" PRIx64 "\n  %s",
                        number + 1, stamp, hlc_make(node->wall_most_ms, 0),
-                       checker_event_text(checker, event, text));
+                       checker_event_text(checker, event).text);
     else if (checker->history.events[event].wall_ms != wall_ms)
         checker_report(checker, INVARIANT_BYTES,
                        "n%u writes at %" PRIu64 " ms by its wall clock, and tells %" PRIu64
                        " ms\n  %s",
                        number + 1, wall_ms, checker->history.events[event].wall_ms,
-                       checker_event_text(checker, event, text));
+                       checker_event_text(checker, event).text);
     node->hlc_least = stamp;
 }
 
@@ -68,25 +67,23 @@ static bool may_write(struct checker *checker, unsigned number, uint32_t author,
                      counts_get(&node->have, node->own) == 0;
     bool must_open = is_before ? node->saving.must_open : node->must_open;
     bool may_fork = is_before ? node->saving.may_fork : node->may_fork;
-    char text[HISTORY_TEXT_MAX];
-    char dot[DOT_TEXT];
+    struct dot_text dot = checker_dot_text(checker, author, record->seq);
 
-    checker_dot_text(checker, author, record->seq, dot);
     checker->stats.checks += 4;
     if (!checker_is_own(checker, number, author)) {
         checker_report(checker, INVARIANT_BYTES, "n%u saves %s%s, which its author has not written",
-                       number + 1, taken == HISTORY_NONE ? "" : "another content for ", dot);
+                       number + 1, taken == HISTORY_NONE ? "" : "another content for ", dot.text);
         return false;
     }
     if (author != node->own && !is_before) {
         checker_report(checker, INVARIANT_NO_REUSE, "n%u writes %s, of an epoch that it has closed",
-                       number + 1, dot);
+                       number + 1, dot.text);
         return false;
     }
     if (must_open) {
         checker_report(checker, INVARIANT_NO_REUSE,
                        "n%u writes %s: its disk was set back, and it goes on in the old epoch",
-                       number + 1, dot);
+                       number + 1, dot.text);
         return false;
     }
     if (taken != HISTORY_NONE)
@@ -95,7 +92,7 @@ static bool may_write(struct checker *checker, unsigned number, uint32_t author,
         checker_report(checker, INVARIANT_NO_REUSE,
                        "n%u saves another content for a dot that has one\n  %s\n  %zu bytes, hash "
                        "%02x%02x%02x%02x",
-                       number + 1, checker_event_text(checker, taken, text), record->body_size,
+                       number + 1, checker_event_text(checker, taken).text, record->body_size,
                        record->hash[0], record->hash[1], record->hash[2], record->hash[3]);
         return false;
     }
@@ -109,7 +106,6 @@ static void check_last_known(struct checker *checker, unsigned number, uint32_t 
     const struct node_record *node = &checker->nodes[number];
     uint64_t have = counts_get(&node->have, node->closed);
     uint64_t named = counts_get(&checker->history.events[event].claimed, node->closed);
-    char dot[DOT_TEXT];
 
     checker->stats.checks++;
     if (named != checker_have(node, node->closed) &&
@@ -117,7 +113,7 @@ static void check_last_known(struct checker *checker, unsigned number, uint32_t 
         checker_report(
             checker, INVARIANT_CAUSAL,
             "n%u opens an epoch after seq %" PRIu64 " of the one before, and holds %s", number + 1,
-            named, checker_dot_text(checker, node->closed, checker_have(node, node->closed), dot));
+            named, checker_dot_text(checker, node->closed, checker_have(node, node->closed)).text);
 }
 
 /* The first event of an epoch must open it, unless it is the node's first epoch. No other event
@@ -126,7 +122,6 @@ static void check_opening(struct checker *checker, unsigned number, uint32_t eve
 {
     const struct history_event *written = &checker->history.events[event];
     bool is_first = written->seq == 1 && checker->history.authors[written->author].is_opened;
-    char text[HISTORY_TEXT_MAX];
 
     if (is_first && checker->nodes[number].closed != HISTORY_NONE)
         check_last_known(checker, number, event);
@@ -136,7 +131,7 @@ static void check_opening(struct checker *checker, unsigned number, uint32_t eve
         checker_report(checker, INVARIANT_MONOTONIC,
                        "n%u writes an event of kind %" PRIu64 " %s\n  %s", number + 1,
                        written->kind, is_first ? "first in a new epoch" : "where no epoch begins",
-                       checker_event_text(checker, event, text));
+                       checker_event_text(checker, event).text);
 }
 
 uint32_t checker_create_event(struct checker *checker, unsigned number, uint32_t author,
@@ -145,8 +140,7 @@ uint32_t checker_create_event(struct checker *checker, unsigned number, uint32_t
     struct history *history = &checker->history;
     struct node_record *node = &checker->nodes[number];
     char reason[HISTORY_TEXT_MAX];
-    char other_text[HISTORY_TEXT_MAX];
-    char dot[DOT_TEXT];
+    struct dot_text dot;
     uint32_t before = checker_held_event(node, author, record->seq - 1);
     struct counts truth = {};
     uint32_t event;
@@ -154,7 +148,7 @@ uint32_t checker_create_event(struct checker *checker, unsigned number, uint32_t
 
     if (!may_write(checker, number, author, record))
         return HISTORY_NONE;
-    checker_dot_text(checker, author, record->seq, dot);
+    dot = checker_dot_text(checker, author, record->seq);
     for (uint32_t i = 0; i < history->author_count; i++) {
         if (checker_have(node, i) > 0)
             counts_set(&truth, i, checker_have(node, i));
@@ -163,7 +157,8 @@ uint32_t checker_create_event(struct checker *checker, unsigned number, uint32_t
                         &truth, reason);
     counts_clear(&truth);
     if (event == HISTORY_NONE) {
-        checker_report(checker, INVARIANT_CAUSAL, "n%u writes %s: %s", number + 1, dot, reason);
+        checker_report(checker, INVARIANT_CAUSAL, "n%u writes %s: %s", number + 1, dot.text,
+                       reason);
         return HISTORY_NONE;
     }
     history->events[event].start = node->starts;
@@ -174,8 +169,8 @@ uint32_t checker_create_event(struct checker *checker, unsigned number, uint32_t
     checker->stats.reissued += history->events[event].supersedes != nullptr;
     if (before != HISTORY_NONE && history->events[before].hlc >= history->events[event].hlc)
         checker_report(checker, INVARIANT_MONOTONIC,
-                       "n%u writes %s with stamp %" PRIx64 " after stamp %" PRIx64, number + 1, dot,
-                       history->events[event].hlc, history->events[before].hlc);
+                       "n%u writes %s with stamp %" PRIx64 " after stamp %" PRIx64, number + 1,
+                       dot.text, history->events[event].hlc, history->events[before].hlc);
     check_stamp(checker, number, event);
     check_opening(checker, number, event);
     if (history->events[event].supersedes != nullptr)
@@ -190,8 +185,8 @@ uint32_t checker_create_event(struct checker *checker, unsigned number, uint32_t
                        "  %s\n  %s",
                        history_claims_before(history, other, event) ? "" : "not ",
                        history_before(history, other, event) ? "" : " not",
-                       checker_event_text(checker, other, reason),
-                       checker_event_text(checker, event, other_text));
+                       checker_event_text(checker, other).text,
+                       checker_event_text(checker, event).text);
     return event;
 }
 

@@ -25,6 +25,7 @@ static void clear_event(struct history_event *event)
     event->body = nullptr;
     event->supersedes = nullptr;
     event->payload = nullptr;
+    event->ttl_ms = 0;
     free(event->key);
     event->key = nullptr;
     free(event->beside);
@@ -67,13 +68,11 @@ uint32_t history_add_author(struct history *history, const uint8_t id[GOSSIP_ID_
 
     for (size_t i = 0; i < history->author_count; i++)
         ordinal += history->authors[i].node == node;
-    history->authors = room_for(history->authors, &history->author_capacity,
-                                history->author_count + 1, sizeof(*history->authors));
-    author = &history->authors[history->author_count];
+    author = ROOM_ADD(history->authors, history->author_count, history->author_capacity);
     *author = (struct history_author){.node = node, .ordinal = ordinal};
     memcpy(author->id, id, GOSSIP_ID_SIZE);
     memcpy(author->epoch, epoch, GOSSIP_EPOCH_SIZE);
-    return (uint32_t)history->author_count++;
+    return (uint32_t)history->author_count - 1;
 }
 
 uint32_t history_find(const struct history *history, uint32_t author, uint64_t seq)
@@ -168,9 +167,7 @@ static void add_content(struct history *history, uint32_t event)
     uint64_t seq = history->events[event].seq;
 
     if (seq > author->count) {
-        author->events =
-            room_for(author->events, &author->capacity, author->count + 1, sizeof(*author->events));
-        author->events[author->count++] = event;
+        *ROOM_ADD(author->events, author->count, author->capacity) = event;
         return;
     }
     history->events[event].other = history->events[author->events[seq - 1]].other;
@@ -187,9 +184,10 @@ static void read_fields(const struct frame *frame, struct history_event *event)
 
     supersedes_find(frame, &event->supersedes);
     payload_find(frame, &event->payload, &event->payload_size);
+    event->ttl_ms = event->payload == nullptr ? 0 : frame_ttl_ms(frame);
     if (!key_field_find(frame, &key, &size))
         return;
-    event->key = memcpy(room_new(size + 1), key, size);
+    event->key = room_copy(key, size);
     beside_field_find(frame, &beside);
     event->beside_count = beside.count;
     size = beside.count * BESIDE_HASH_SIZE;
@@ -209,15 +207,18 @@ bool history_has_payload(const struct history_event *event, const void *payload,
     return event->payload_size == size && memcmp(event->payload, payload, size) == 0;
 }
 
-bool history_replaces(const struct history_event *event, const struct history_event *other)
+bool history_spares(const struct history_event *event, const struct history_event *other)
 {
-    if (!counts_include(&event->truth, other))
-        return false;
     for (size_t i = 0; i < event->beside_count; i++) {
         if (memcmp(event->beside + i * BESIDE_HASH_SIZE, other->hash, BESIDE_HASH_SIZE) == 0)
-            return false;
+            return true;
     }
-    return true;
+    return false;
+}
+
+bool history_replaces(const struct history_event *event, const struct history_event *other)
+{
+    return counts_include(&event->truth, other) && !history_spares(event, other);
 }
 
 uint32_t history_add(struct history *history, uint32_t number, uint32_t before, unsigned node,
@@ -262,11 +263,9 @@ uint32_t history_add(struct history *history, uint32_t number, uint32_t before, 
     if (history->event_count < HISTORY_EXACT)
         event_set_copy(&event.past, past);
 
-    history->events = room_for(history->events, &history->event_capacity, history->event_count + 1,
-                               sizeof(*history->events));
-    history->events[history->event_count] = event;
-    add_content(history, (uint32_t)history->event_count);
-    return (uint32_t)history->event_count++;
+    *ROOM_ADD(history->events, history->event_count, history->event_capacity) = event;
+    add_content(history, (uint32_t)history->event_count - 1);
+    return (uint32_t)history->event_count - 1;
 }
 
 /* Takes an event out of the contents of its dot. */
@@ -305,6 +304,13 @@ void history_evict(struct history *history, uint32_t author, uint64_t seq)
         *evicted = seq;
 }
 
+bool history_is_evicted(const struct history *history, const struct history_event *event)
+{
+    uint64_t evicted = history->authors[event->author].evicted;
+
+    return evicted != 0 && event->seq >= evicted;
+}
+
 bool history_is_contested(const struct history *history, uint32_t author, uint64_t seq)
 {
     const struct history_author *found = &history->authors[author];
@@ -322,18 +328,14 @@ bool history_is_forked(const struct history *history, uint32_t author, uint64_t 
 
 bool history_before(const struct history *history, uint32_t a, uint32_t b)
 {
-    const struct history_event *cause = &history->events[a];
-
     if (b < HISTORY_EXACT)
         return event_set_has(&history->events[b].past, a);
-    return counts_get(&history->events[b].truth, cause->author) >= cause->seq;
+    return counts_include(&history->events[b].truth, &history->events[a]);
 }
 
 bool history_claims_before(const struct history *history, uint32_t a, uint32_t b)
 {
-    const struct history_event *cause = &history->events[a];
-
-    return a != b && counts_get(&history->events[b].claimed, cause->author) >= cause->seq;
+    return a != b && counts_include(&history->events[b].claimed, &history->events[a]);
 }
 
 /* An older event cannot have been caused by a newer one, and its clock was read when it was
@@ -358,26 +360,17 @@ uint32_t history_check(struct history *history, uint32_t event, struct splitmix 
     const struct history_author *author = &history->authors[newer->author];
     /* As a rule no clock names it yet, and then the clocks of older events need not be read. */
     bool may_be_named = author->named >= newer->seq || author->count > newer->seq;
+    bool is_exact = event < HISTORY_EXACT;
 
     if (!is_judged(history, event))
         return HISTORY_NONE;
-    if (event < HISTORY_EXACT) {
-        for (uint32_t i = 0; i < event; i++) {
-            if (!is_judged(history, i))
-                continue;
-            history->pairs++;
-            history->pairs_exact++;
-            if (!pair_fits(history, i, event, may_be_named))
-                return i;
-        }
-        return HISTORY_NONE;
-    }
-    for (unsigned i = 0; i < SAMPLED_PAIRS; i++) {
-        uint32_t other = (uint32_t)splitmix_below(lots, event);
+    for (uint32_t i = 0; i < (is_exact ? event : SAMPLED_PAIRS); i++) {
+        uint32_t other = is_exact ? i : (uint32_t)splitmix_below(lots, event);
 
         if (!is_judged(history, other))
             continue;
         history->pairs++;
+        history->pairs_exact += is_exact;
         if (!pair_fits(history, other, event, may_be_named))
             return other;
     }

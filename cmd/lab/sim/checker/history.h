@@ -65,6 +65,7 @@ struct history_event {
     const uint8_t *supersedes; /* In body: the hash of what it issues again; NULL as a rule. */
     const uint8_t *payload;    /* In body; NULL: it has none. */
     size_t payload_size;
+    uint64_t ttl_ms; /* Of its payload; 0: none. */
     char *key;       /* NULL: it is no put or delete. */
     uint8_t *beside; /* The starts of the hashes of the events that it spares. */
     size_t beside_count;
@@ -111,6 +112,9 @@ bool counts_include(const struct counts *counts, const struct history_event *eve
 bool history_has_key(const struct history_event *event, const char *key);
 bool history_has_payload(const struct history_event *event, const void *payload, size_t size);
 
+/* Whether the field beside of event names other. */
+bool history_spares(const struct history_event *event, const struct history_event *other);
+
 /* Whether event replaces other, if both count and have the same key. */
 bool history_replaces(const struct history_event *event, const struct history_event *other);
 
@@ -139,6 +143,7 @@ void history_forget(struct history *history, uint32_t event);
 
 /* An eviction ends author from seq on. */
 void history_evict(struct history *history, uint32_t author, uint64_t seq);
+bool history_is_evicted(const struct history *history, const struct history_event *event);
 
 /* Whether event seq of author cannot count for ever: there are two contents of its dot or of one
  * before it, or an eviction ends its author. */

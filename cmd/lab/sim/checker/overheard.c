@@ -6,6 +6,7 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -26,15 +27,21 @@ struct overheard {
     bool may_show_less; /* A receipt confirms no more than it was asked about. */
 };
 
-static const char *where(const struct overheard *overheard, char text[128])
+/* Reports a violation. format goes on after "a digest of 80 bytes from n1 to n2". */
+__attribute__((format(printf, 3, 4))) static void
+report(const struct overheard *overheard, enum invariant invariant, const char *format, ...)
 {
+    char fault[HISTORY_TEXT_MAX];
     char to[32] = "nobody";
+    va_list arguments;
 
+    va_start(arguments, format);
+    vsnprintf(fault, sizeof(fault), format, arguments);
+    va_end(arguments);
     if (overheard->to != UINT_MAX)
         snprintf(to, sizeof(to), "n%u", overheard->to + 1);
-    snprintf(text, 128, "%s of %zu bytes from n%u to %s", overheard->kind, overheard->size,
-             overheard->from + 1, to);
-    return text;
+    checker_report(overheard->checker, invariant, "a %s of %zu bytes from n%u to %s %s",
+                   overheard->kind, overheard->size, overheard->from + 1, to, fault);
 }
 
 /* An author's count that the datagram shows. Returns whether the disk holds as much. */
@@ -43,16 +50,12 @@ static bool check_shown(struct overheard *overheard, uint32_t author, uint64_t s
     struct checker *checker = overheard->checker;
     struct node_record *node = &checker->nodes[overheard->from];
     uint64_t held = counts_get(&node->durable, author);
-    char dot[DOT_TEXT];
-    char text[128];
 
     checker->stats.checks++;
     if (seq > held) {
-        history_dot_text(&checker->history, author, seq, dot, sizeof(dot));
-        checker_report(checker, INVARIANT_DURABLE,
-                       "a %s shows %s, and a crash would leave its sender %" PRIu64
-                       " of that author's events",
-                       where(overheard, text), dot, held);
+        report(overheard, INVARIANT_DURABLE,
+               "shows %s, and a crash would leave its sender %" PRIu64 " of that author's events",
+               checker_dot_text(checker, author, seq).text, held);
         return false;
     }
     for (uint64_t i = seq; i > 0; i--) {
@@ -73,24 +76,19 @@ static bool check_forward(struct overheard *overheard, uint32_t author,
     struct node_record *node = &checker->nodes[overheard->from];
     uint64_t shown = counts_get(&node->shown, author);
     uint64_t cut = counts_get(&node->cuts_durable, author);
-    char dot[DOT_TEXT];
-    char text[128];
 
     checker->stats.checks += 2;
     if (entry->cut != 0 && (cut == 0 || cut > entry->cut)) {
-        checker_report(checker, INVARIANT_DURABLE,
-                       "a %s shows a cut at %s, and a crash would leave its sender %" PRIu64,
-                       where(overheard, text), checker_dot_text(checker, author, entry->cut, dot),
-                       cut);
+        report(overheard, INVARIANT_DURABLE,
+               "shows a cut at %s, and a crash would leave its sender %" PRIu64,
+               checker_dot_text(checker, author, entry->cut).text, cut);
         return false;
     }
-    if (entry->cut != 0 && shown >= entry->cut)
-        shown = entry->cut - 1;
+    shown = checker_counted(shown, entry->cut);
     if (entry->have < shown) {
-        checker_report(checker, INVARIANT_MONOTONIC,
-                       "a %s shows %s, and its sender has shown seq %" PRIu64 " before",
-                       where(overheard, text), checker_dot_text(checker, author, entry->have, dot),
-                       shown);
+        report(overheard, INVARIANT_MONOTONIC,
+               "shows %s, and its sender has shown seq %" PRIu64 " before",
+               checker_dot_text(checker, author, entry->have).text, shown);
         return false;
     }
     if (entry->have > shown || entry->cut != 0)
@@ -146,13 +144,10 @@ static void check_digest_entry(struct overheard *overheard, const uint8_t *excha
     struct checker *checker = overheard->checker;
     struct node_record *node = &checker->nodes[overheard->from];
     uint32_t author = history_find_author(&checker->history, entry->id);
-    char dot[DOT_TEXT];
-    char text[128];
 
     checker->stats.claims++;
     if (author == HISTORY_NONE) {
-        checker_report(checker, INVARIANT_DURABLE, "a %s shows an author that there is not",
-                       where(overheard, text));
+        report(overheard, INVARIANT_DURABLE, "shows an author that there is not");
         return;
     }
     if (!overheard->may_show_less && !check_forward(overheard, author, entry))
@@ -161,9 +156,8 @@ static void check_digest_entry(struct overheard *overheard, const uint8_t *excha
         return;
     if (!shows_head(checker, exchange, entry, checker_held_event(node, author, entry->have)) &&
         !shows_other_branch(overheard, exchange, entry, author)) {
-        history_dot_text(&checker->history, author, entry->have, dot, sizeof(dot));
-        checker_report(checker, INVARIANT_NO_REUSE, "a %s shows another head hash for %s",
-                       where(overheard, text), dot);
+        report(overheard, INVARIANT_NO_REUSE, "shows another head hash for %s",
+               checker_dot_text(checker, author, entry->have).text);
     }
 }
 
@@ -184,12 +178,11 @@ static void hear_digest(struct overheard *overheard, const uint8_t *data, size_t
 {
     struct checker *checker = overheard->checker;
     struct wire_digest digest;
-    char text[128];
 
     overheard->kind = "digest";
     if (size < GOSSIP_SIGNATURE_SIZE ||
         !wire_decode_digest(&checker->arena, data, size - GOSSIP_SIGNATURE_SIZE, &digest)) {
-        checker_report(checker, INVARIANT_BYTES, "a %s cannot be read", where(overheard, text));
+        report(overheard, INVARIANT_BYTES, "cannot be read");
         return;
     }
     if (digest.step == 2 && overheard->to != UINT_MAX)
@@ -202,7 +195,6 @@ static void hear_receipt(struct overheard *overheard, const uint8_t *data, size_
 {
     struct reader reader = {data, size, 0, false};
     const uint8_t *nonce = read_bytes(&reader, GOSSIP_NONCE_SIZE);
-    char text[128];
 
     overheard->kind = "receipt";
     overheard->may_show_less = true;
@@ -210,8 +202,7 @@ static void hear_receipt(struct overheard *overheard, const uint8_t *data, size_
     read_varint(&reader);
     read_fixed(&reader, 8);
     if (reader.failed)
-        checker_report(overheard->checker, INVARIANT_BYTES, "a %s cannot be read",
-                       where(overheard, text));
+        report(overheard, INVARIANT_BYTES, "cannot be read");
     else
         check_digest_entries(overheard, nonce,
                              &(struct wire_bytes){data + reader.offset, size - reader.offset});
@@ -223,11 +214,10 @@ static void hear_tree(struct overheard *overheard, const uint8_t *data, size_t s
     struct wire_tree tree;
     struct digest_range range;
     struct reader reader;
-    char text[128];
 
     overheard->kind = "tree";
     if (!wire_decode_tree(&checker->arena, data, size, &tree)) {
-        checker_report(checker, INVARIANT_BYTES, "a %s cannot be read", where(overheard, text));
+        report(overheard, INVARIANT_BYTES, "cannot be read");
         return;
     }
     check_digest_entries(overheard, tree.exchange, &tree.authors);
@@ -287,40 +277,35 @@ static void hear_run(struct overheard *overheard, const struct wire_run_part *ru
     const struct node_record *node = &checker->nodes[overheard->from];
     uint32_t author = history_find_author(history, run->author);
     const uint8_t *previous = nothing;
-    char dot[DOT_TEXT];
-    char text[128];
+    struct dot_text dot;
 
     if (author == HISTORY_NONE) {
-        checker_report(checker, INVARIANT_DURABLE, "a %s is of an author that there is not",
-                       where(overheard, text));
+        report(overheard, INVARIANT_DURABLE, "is of an author that there is not");
         return;
     }
     if (!check_shown(overheard, author, run->last))
         return;
     checker->stats.streamed += run->data.size;
     checker->stats.checks += 2;
-    history_dot_text(history, author, run->first, dot, sizeof(dot));
+    dot = checker_dot_text(checker, author, run->first);
     if (!is_of_stream(checker, node, author, run)) {
-        checker_report(checker, INVARIANT_BYTES,
-                       "a %s carries bytes %" PRIu32 " to %" PRIu32 " of the run from %s to "
-                       "seq %" PRIu64 ", and they are not what the author wrote",
-                       where(overheard, text), run->offset, run->offset + (uint32_t)run->data.size,
-                       dot, run->last);
+        report(overheard, INVARIANT_BYTES,
+               "carries bytes %" PRIu32 " to %" PRIu32 " of the run from %s to "
+               "seq %" PRIu64 ", and they are not what the author wrote",
+               run->offset, run->offset + (uint32_t)run->data.size, dot.text, run->last);
         return;
     }
     if (run->first > 1)
         previous = history->events[checker_held_event(node, author, run->first - 1)].hash;
     if (run->previous != nullptr && memcmp(run->previous, previous, GOSSIP_HASH_SIZE) != 0)
-        checker_report(checker, INVARIANT_BYTES, "a %s shows another hash for the event before %s",
-                       where(overheard, text), dot);
+        report(overheard, INVARIANT_BYTES, "shows another hash for the event before %s", dot.text);
     checker->stats.checks++;
     if (run->seal != nullptr &&
         !seal_verify(checker->crypto,
                      history->events[checker_held_event(node, author, run->last)].hash,
                      checker->nodes[history->authors[author].node].identity->key, run->seal))
-        checker_report(checker, INVARIANT_BYTES,
-                       "a %s bears a seal for seq %" PRIu64 " that is not the author's",
-                       where(overheard, text), run->last);
+        report(overheard, INVARIANT_BYTES,
+               "bears a seal for seq %" PRIu64 " that is not the author's", run->last);
 }
 
 /* What a node says of its chain of an author is what it holds. */
@@ -329,15 +314,12 @@ static void hear_hashes(struct overheard *overheard, const struct wire_hashes *h
     struct checker *checker = overheard->checker;
     const struct node_record *node = &checker->nodes[overheard->from];
     uint32_t author = history_find_author(&checker->history, hashes->author);
-    char dot[DOT_TEXT];
-    char text[128];
 
     for (size_t i = 0; i < hashes->entries.size; i += WIRE_HASHES_ENTRY_SIZE) {
         uint64_t seq = get_fixed(hashes->entries.data + i, 8);
 
         if (author == HISTORY_NONE) {
-            checker_report(checker, INVARIANT_DURABLE, "a %s is of an author that there is not",
-                           where(overheard, text));
+            report(overheard, INVARIANT_DURABLE, "is of an author that there is not");
             return;
         }
         /* An author is told of its own events that are held back. */
@@ -350,8 +332,8 @@ static void hear_hashes(struct overheard *overheard, const struct wire_hashes *h
         checker->stats.checks++;
         if (memcmp(checker->history.events[checker_held_event(node, author, seq)].hash,
                    hashes->entries.data + i + 8, GOSSIP_HASH_SIZE) != 0)
-            checker_report(checker, INVARIANT_NO_REUSE, "a %s shows another hash for %s",
-                           where(overheard, text), checker_dot_text(checker, author, seq, dot));
+            report(overheard, INVARIANT_NO_REUSE, "shows another hash for %s",
+                   checker_dot_text(checker, author, seq).text);
     }
 }
 
@@ -360,7 +342,6 @@ static void hear_message(struct overheard *overheard, const uint8_t *plain, size
     struct checker *checker = overheard->checker;
     struct wire_hashes hashes;
     struct wire_part part;
-    char text[128];
 
     switch (plain[0]) {
     case MESSAGE_DIGEST:
@@ -381,14 +362,14 @@ static void hear_message(struct overheard *overheard, const uint8_t *plain, size
     case MESSAGE_PART:
         overheard->kind = "part";
         if (!wire_decode_part(&checker->arena, plain + 1, size - 1, &part))
-            checker_report(checker, INVARIANT_BYTES, "a %s cannot be read", where(overheard, text));
+            report(overheard, INVARIANT_BYTES, "cannot be read");
         else if (part.run.present)
             hear_run(overheard, &part.run);
         break;
     case MESSAGE_HASHES:
         overheard->kind = "list of hashes";
         if (!wire_decode_hashes(&checker->arena, plain + 1, size - 1, &hashes))
-            checker_report(checker, INVARIANT_BYTES, "a %s cannot be read", where(overheard, text));
+            report(overheard, INVARIANT_BYTES, "cannot be read");
         else
             hear_hashes(overheard, &hashes);
         break;
@@ -401,15 +382,13 @@ static void hear_message(struct overheard *overheard, const uint8_t *plain, size
 static void hear_piece(struct overheard *overheard, uint64_t counter, struct reader piece)
 {
     uint8_t plain[GOSSIP_PLAIN_MAX];
-    char text[128];
     size_t size;
 
     if (piece.size > 0 && piece.data[0] == 0)
         path_drop_pieces(&overheard->checker->path);
     if (path_take_piece(&overheard->checker->path, piece, &counter, plain, &size) !=
         GOSSIP_DATAGRAM_ACCEPTED)
-        checker_report(overheard->checker, INVARIANT_BYTES, "a %s is no piece",
-                       where(overheard, text));
+        report(overheard, INVARIANT_BYTES, "is no piece");
     else if (size > 0)
         hear_message(overheard, plain, size);
 }
@@ -422,7 +401,6 @@ static void hear_box(struct overheard *overheard, const struct gossip_datagram *
     struct box_header header;
     struct pair *pair;
     unsigned to = overheard->to;
-    char text[128];
     size_t size;
 
     box_header_read(datagram->data, &header);
@@ -435,8 +413,7 @@ static void hear_box(struct overheard *overheard, const struct gossip_datagram *
                 break;
         }
         if (to == checker->node_max) {
-            checker_report(checker, INVARIANT_BYTES, "a %s is for nobody's id",
-                           where(overheard, text));
+            report(overheard, INVARIANT_BYTES, "is for nobody's id");
             return;
         }
     }
@@ -450,12 +427,10 @@ static void hear_box(struct overheard *overheard, const struct gossip_datagram *
      * with that of the other. */
     checker->stats.checks += 2;
     if (pair->boot_id == header.boot_id && header.counter <= pair->counter)
-        checker_report(checker, INVARIANT_NO_REUSE,
-                       "a %s bears counter %" PRIu64 " after counter %" PRIu64,
-                       where(overheard, text), header.counter, pair->counter);
+        report(overheard, INVARIANT_NO_REUSE, "bears counter %" PRIu64 " after counter %" PRIu64,
+               header.counter, pair->counter);
     if (memcmp(pair->nonce, datagram->data + BOX_NONCE_OFFSET, GOSSIP_BOX_NONCE_SIZE) == 0)
-        checker_report(checker, INVARIANT_NO_REUSE, "a %s bears the nonce of the one before",
-                       where(overheard, text));
+        report(overheard, INVARIANT_NO_REUSE, "bears the nonce of the one before");
     pair->boot_id = header.boot_id;
     pair->counter = header.counter;
     memcpy(pair->nonce, datagram->data + BOX_NONCE_OFFSET, GOSSIP_BOX_NONCE_SIZE);
@@ -463,7 +438,7 @@ static void hear_box(struct overheard *overheard, const struct gossip_datagram *
                ? box_open(checker->crypto, pair->key, datagram->data, datagram->size, plain)
                : 0;
     if (size == 0) {
-        checker_report(checker, INVARIANT_BYTES, "a %s does not open", where(overheard, text));
+        report(overheard, INVARIANT_BYTES, "does not open");
         return;
     }
     checker->stats.boxes++;
@@ -481,33 +456,30 @@ static void hear_greeting(struct overheard *overheard, enum datagram_kind kind,
     struct node_record *sender = &checker->nodes[overheard->from];
     struct greeting greeting;
     const uint8_t *gate = sender->identity->gate;
-    char text[128];
 
     for (size_t i = 0; greeting_open(checker->crypto, gate, kind, datagram->data, datagram->size,
                                      &checker->arena, &greeting) != GOSSIP_DATAGRAM_ACCEPTED;
          i++) {
         if (i == checker->gate_count) {
-            checker_report(checker, INVARIANT_BYTES, "a %s cannot be read", where(overheard, text));
+            report(overheard, INVARIANT_BYTES, "cannot be read");
             return;
         }
         gate = checker->gates[i];
     }
     checker->stats.checks += 3;
     if (!sender->has_boot_id && sender->boot_id == greeting.message.boot_id)
-        checker_report(checker, INVARIANT_NO_REUSE,
-                       "a %s shows the boot id of the process before this one",
-                       where(overheard, text));
+        report(overheard, INVARIANT_NO_REUSE, "shows the boot id of the process before this one");
     sender->has_boot_id = true;
     sender->boot_id = greeting.message.boot_id;
     if (greeting.message.boot_count != sender->started_boot + (sender->has_yielded ? 0 : 1))
-        checker_report(checker, INVARIANT_MONOTONIC,
-                       "a %s shows boot %" PRIu64
-                       ", and its sender's process began with boot %" PRIu64 " on the disk",
-                       where(overheard, text), greeting.message.boot_count, sender->started_boot);
+        report(overheard, INVARIANT_MONOTONIC,
+               "shows boot %" PRIu64 ", and its sender's process began with boot %" PRIu64
+               " on the disk",
+               greeting.message.boot_count, sender->started_boot);
     else if (greeting.message.boot_count > sender->durable_boot)
-        checker_report(checker, INVARIANT_DURABLE,
-                       "a %s shows boot %" PRIu64 ", and its sender's disk holds boot %" PRIu64,
-                       where(overheard, text), greeting.message.boot_count, sender->durable_boot);
+        report(overheard, INVARIANT_DURABLE,
+               "shows boot %" PRIu64 ", and its sender's disk holds boot %" PRIu64,
+               greeting.message.boot_count, sender->durable_boot);
 }
 
 void checker_sent(struct checker *checker, unsigned from, unsigned to,
@@ -515,15 +487,13 @@ void checker_sent(struct checker *checker, unsigned from, unsigned to,
 {
     struct overheard overheard = {checker, from, to, to, datagram->size, "box", false};
     enum datagram_kind kind;
-    char text[128];
 
     checker->stats.datagrams++;
     checker->stats.checks += 2;
     if (checker->violation.invariant != INVARIANT_NONE)
         return;
     if (datagram->size > GOSSIP_DATAGRAM_MAX) {
-        checker_report(checker, INVARIANT_BOUNDS, "a %s is longer than %d bytes",
-                       where(&overheard, text), GOSSIP_DATAGRAM_MAX);
+        report(&overheard, INVARIANT_BOUNDS, "is longer than %d bytes", GOSSIP_DATAGRAM_MAX);
         return;
     }
     if (datagram_kind(datagram->data, datagram->size, &kind) != GOSSIP_DATAGRAM_ACCEPTED) {
@@ -533,9 +503,8 @@ void checker_sent(struct checker *checker, unsigned from, unsigned to,
     if (kind != DATAGRAM_BOX)
         overheard.kind = kind == DATAGRAM_HELLO ? "hello" : "welcome";
     if (checker->nodes[from].is_unknown) {
-        checker_report(checker, INVARIANT_DURABLE,
-                       "a %s is sent after a save that failed, whose outcome is unknown",
-                       where(&overheard, text));
+        report(&overheard, INVARIANT_DURABLE,
+               "is sent after a save that failed, whose outcome is unknown");
         return;
     }
     if (kind == DATAGRAM_BOX)

@@ -46,20 +46,14 @@ static bool holds_too_much(const struct gossip_node *node)
     return is_above;
 }
 
-static void check_entry(struct checker *checker, unsigned number, const char *what, uint32_t author,
-                        uint64_t shown, uint64_t held)
+static void check_entry(struct checker *checker, unsigned number, uint32_t author, uint64_t shown,
+                        uint64_t held)
 {
-    char dot[DOT_TEXT];
-
     checker->stats.checks++;
-    if (shown > held)
-        checker_report(checker, INVARIANT_DURABLE,
-                       "%s of n%u shows %s, and its disk holds %" PRIu64 " of that author", what,
-                       number + 1, checker_dot_text(checker, author, shown, dot), held);
-    else if (shown < held)
-        checker_report(checker, INVARIANT_MONOTONIC,
-                       "%s of n%u shows %s, and its disk holds %" PRIu64 " of that author", what,
-                       number + 1, checker_dot_text(checker, author, shown, dot), held);
+    if (shown != held)
+        checker_report(checker, shown > held ? INVARIANT_DURABLE : INVARIANT_MONOTONIC,
+                       "the clock of n%u shows %s, and its disk holds %" PRIu64 " of that author",
+                       number + 1, checker_dot_text(checker, author, shown).text, held);
 }
 
 static void check_clock(struct checker *checker, unsigned number, const struct gossip_vclock *clock)
@@ -76,8 +70,7 @@ static void check_clock(struct checker *checker, unsigned number, const struct g
                            "the clock of n%u shows an author that it has not saved", number + 1);
             return;
         }
-        check_entry(checker, number, "the clock", author, clock->counters[i],
-                    checker_have(node, author));
+        check_entry(checker, number, author, clock->counters[i], checker_have(node, author));
         shown += clock->counters[i] > 0;
     }
     for (uint32_t i = 0; i < node->have.capacity; i++)
@@ -132,7 +125,6 @@ static uint64_t next_answered(const struct checker *checker, const struct node_r
 static void check_all_told(struct checker *checker, unsigned number)
 {
     struct node_record *node = &checker->nodes[number];
-    char dot[DOT_TEXT];
 
     checker->stats.checks += 2;
     if (checker_next_shown(checker, node, node->next_pop) < node->delivery_count)
@@ -144,7 +136,7 @@ static void check_all_told(struct checker *checker, unsigned number)
     if (next_answered(checker, node, UINT64_MAX) <= counts_get(&node->have, node->own))
         checker_report(
             checker, INVARIANT_DURABLE, "n%u has written %s and returned it to nobody", number + 1,
-            checker_dot_text(checker, node->own, next_answered(checker, node, UINT64_MAX), dot));
+            checker_dot_text(checker, node->own, next_answered(checker, node, UINT64_MAX)).text);
     else
         node->answered = counts_get(&node->have, node->own);
 }
@@ -196,8 +188,7 @@ void checker_result(struct checker *checker, unsigned number, const struct gossi
     struct node_record *node = &checker->nodes[number];
     uint32_t author = checker_author(node, result->dot.author);
     uint32_t event;
-    char dot[DOT_TEXT];
-    char text[HISTORY_TEXT_MAX];
+    struct dot_text dot;
 
     if (result->error != GOSSIP_OK)
         return;
@@ -207,7 +198,7 @@ void checker_result(struct checker *checker, unsigned number, const struct gossi
                        "n%u returns a dot of an author that it has not saved", number + 1);
         return;
     }
-    checker_dot_text(checker, author, result->dot.seq, dot);
+    dot = checker_dot_text(checker, author, result->dot.seq);
     /* A member has proven to the node that it has left, and holds that event. */
     for (event = history_find(&checker->history, author, result->dot.seq);
          result->repeated && event != HISTORY_NONE; event = checker->history.events[event].other) {
@@ -218,7 +209,8 @@ void checker_result(struct checker *checker, unsigned number, const struct gossi
     /* What was committed before a save that failed may still be returned after it. */
     if (result->dot.seq == 0 || result->dot.seq > counts_get(&node->durable, author)) {
         checker_report(checker, INVARIANT_DURABLE,
-                       "n%u returns %s as written, and its disk would forget it", number + 1, dot);
+                       "n%u returns %s as written, and its disk would forget it", number + 1,
+                       dot.text);
         return;
     }
     event = checker_held_event(node, author, result->dot.seq);
@@ -229,7 +221,7 @@ void checker_result(struct checker *checker, unsigned number, const struct gossi
             checker_report(checker, INVARIANT_BYTES,
                            "n%u returns %s as what it was asked to publish next, and that is seq "
                            "%" PRIu64,
-                           number + 1, dot, next);
+                           number + 1, dot.text, next);
             return;
         }
         node->answered = result->dot.seq;
@@ -239,7 +231,7 @@ void checker_result(struct checker *checker, unsigned number, const struct gossi
         !history_has_payload(&checker->history.events[event], payload, size))
         checker_report(checker, INVARIANT_BYTES,
                        "n%u was asked to publish %zu bytes and returns an event with others\n  %s",
-                       number + 1, size, checker_event_text(checker, event, text));
+                       number + 1, size, checker_event_text(checker, event).text);
 }
 
 /* Whether another node has the same key. */
@@ -337,8 +329,6 @@ void checker_popped(struct checker *checker, unsigned number, const struct gossi
     struct history *history = &checker->history;
     struct history_event *event;
     struct counts clock = {};
-    char text[HISTORY_TEXT_MAX];
-    char clock_text[HISTORY_TEXT_MAX];
 
     checker->stats.popped++;
     checker->stats.checks += 3;
@@ -357,13 +347,13 @@ void checker_popped(struct checker *checker, unsigned number, const struct gossi
         checker_report(checker, INVARIANT_CLOSED,
                        "n%u shows delivery number %" PRIu64 ", and that was another\n  %s",
                        number + 1, shown->delivery,
-                       checker_event_text(checker, (uint32_t)(event - history->events), text));
+                       checker_event_text(checker, (uint32_t)(event - history->events)).text);
         return;
     }
     if (!is_as_written(event, shown)) {
         checker_report(checker, INVARIANT_BYTES, "n%u shows another payload, kind or stamp\n  %s",
                        number + 1,
-                       checker_event_text(checker, (uint32_t)(event - history->events), text));
+                       checker_event_text(checker, (uint32_t)(event - history->events)).text);
         return;
     }
     for (size_t i = 0; i < shown->clock->count; i++) {
@@ -374,10 +364,9 @@ void checker_popped(struct checker *checker, unsigned number, const struct gossi
     }
     counts_set(&clock, event->author, counts_get(&clock, event->author) - 1);
     if (!counts_equal(&clock, &event->truth)) {
-        history_counts_text(history, &clock, clock_text, sizeof(clock_text));
         checker_report(checker, INVARIANT_CAUSAL, "n%u shows an event with the context %s\n  %s",
-                       number + 1, clock_text,
-                       checker_event_text(checker, (uint32_t)(event - history->events), text));
+                       number + 1, checker_counts_text(checker, &clock).text,
+                       checker_event_text(checker, (uint32_t)(event - history->events)).text);
     }
     counts_clear(&clock);
 }
@@ -434,8 +423,6 @@ static void check_relation(struct checker *checker, unsigned number, struct goss
                                history->events[b].seq};
     enum gossip_relation right = GOSSIP_CONCURRENT;
     enum gossip_relation said;
-    char text_a[HISTORY_TEXT_MAX];
-    char text_b[HISTORY_TEXT_MAX];
     int error = gossip_relation(gossip, dot_a, dot_b, &said);
 
     checker->stats.relations++;
@@ -453,14 +440,13 @@ static void check_relation(struct checker *checker, unsigned number, struct goss
         right = GOSSIP_AFTER;
     if (error < 0)
         checker_report(checker, INVARIANT_CAUSAL, "n%u cannot tell a relation: %s\n  %s\n  %s",
-                       number + 1, gossip_strerror(error), checker_event_text(checker, a, text_a),
-                       checker_event_text(checker, b, text_b));
+                       number + 1, gossip_strerror(error), checker_event_text(checker, a).text,
+                       checker_event_text(checker, b).text);
     else if (said != right && (right != GOSSIP_CONTESTED || knows_of_cut(checker, node, a, b)))
         checker_report(checker, INVARIANT_CAUSAL,
                        "n%u says that the first is %s the second, and it is %s\n  %s\n  %s",
                        number + 1, gossip_relation_name(said), gossip_relation_name(right),
-                       checker_event_text(checker, a, text_a),
-                       checker_event_text(checker, b, text_b));
+                       checker_event_text(checker, a).text, checker_event_text(checker, b).text);
 }
 
 void checker_ask(struct checker *checker, unsigned number, struct gossip *gossip)
@@ -472,7 +458,6 @@ void checker_ask(struct checker *checker, unsigned number, struct gossip *gossip
     uint32_t author = local_number(node, event->author);
     struct gossip_author shown_author;
     struct gossip_event shown;
-    char text[HISTORY_TEXT_MAX];
     int error;
 
     checker->stats.checks += 2;
@@ -485,7 +470,7 @@ void checker_ask(struct checker *checker, unsigned number, struct gossip *gossip
         (shown_author.is_self != (author == gossip_self(gossip))) ||
         (shown_author.is_self && event->author != node->own))
         checker_report(checker, INVARIANT_BYTES, "n%u tells something else of the author of\n  %s",
-                       number + 1, checker_event_text(checker, known, text));
+                       number + 1, checker_event_text(checker, known).text);
     error = gossip_event_get(gossip, (struct gossip_dot){author, event->seq}, &shown);
     if (error == GOSSIP_ERR_PRUNED && checker_is_below(node, event))
         return;
@@ -493,7 +478,7 @@ void checker_ask(struct checker *checker, unsigned number, struct gossip *gossip
         shown.contested != checker_is_cut(node, event->author, event->seq) ||
         !is_as_written(event, &shown))
         checker_report(checker, INVARIANT_BYTES, "n%u does not show as it was written\n  %s",
-                       number + 1, checker_event_text(checker, known, text));
+                       number + 1, checker_event_text(checker, known).text);
 }
 
 struct faults {
@@ -514,11 +499,8 @@ static bool has_shown_causes(const struct history *history, const struct node_re
                              const struct counts *shown, const struct history_event *event)
 {
     for (uint32_t i = 0; i < history->author_count; i++) {
-        uint64_t needed = counts_get(&event->truth, i);
-        uint64_t cut = counts_get(&node->cuts, i);
+        uint64_t needed = checker_counted(counts_get(&event->truth, i), counts_get(&node->cuts, i));
 
-        if (cut != 0 && needed >= cut)
-            needed = cut - 1;
         if (counts_get(shown, i) < needed)
             return false;
     }
@@ -622,8 +604,6 @@ void checker_read_log(struct checker *checker, unsigned number, struct gossip *g
         uint32_t known =
             author == HISTORY_NONE ? HISTORY_NONE : checker_held_event(node, author, event.dot.seq);
         uint32_t next = next_in_log(history, node, &shown);
-        char text[HISTORY_TEXT_MAX];
-        char other_text[HISTORY_TEXT_MAX];
 
         checker->stats.checks++;
         if (known == HISTORY_NONE || next == HISTORY_NONE) {
@@ -636,8 +616,8 @@ void checker_read_log(struct checker *checker, unsigned number, struct gossip *g
         if (known != next) {
             checker_report(checker, INVARIANT_ORDER,
                            "the log of n%u shows the second where the first is next\n  %s\n  %s",
-                           number + 1, checker_event_text(checker, next, text),
-                           checker_event_text(checker, known, other_text));
+                           number + 1, checker_event_text(checker, next).text,
+                           checker_event_text(checker, known).text);
             break;
         }
         counts_set(&shown, author, event.dot.seq);
@@ -733,20 +713,20 @@ void checker_disagreement(const struct checker *checker, const unsigned *nodes, 
         const struct node_record *node = &checker->nodes[nodes[i]];
 
         for (uint32_t j = 0; j < history->author_count && used + 4 * DOT_TEXT < size; j++) {
-            char dot[DOT_TEXT];
+            struct dot_text dot;
 
-            checker_dot_text(checker, j, history->authors[j].count, dot);
+            dot = checker_dot_text(checker, j, history->authors[j].count);
             if (lacks(checker, node, j))
                 used += (size_t)snprintf(ret_text + used, size - used,
                                          "\n  n%u holds %" PRIu64 " of the events up to %s",
-                                         nodes[i] + 1, counts_get(&node->have, j), dot);
+                                         nodes[i] + 1, counts_get(&node->have, j), dot.text);
             else if (!lacks(checker, &checker->nodes[nodes[0]], j) &&
                      !holds_same(checker, &checker->nodes[nodes[0]], node, j))
                 used += (size_t)snprintf(
                     ret_text + used, size - used,
                     "\n  of the author of %s n%u has %" PRIu64 ", cut at %" PRIu64
                     ", and n%u %" PRIu64 ", cut at %" PRIu64 "; fork at %" PRIu64 "%s",
-                    dot, nodes[i] + 1, checker_have(node, j), counts_get(&node->cuts, j),
+                    dot.text, nodes[i] + 1, checker_have(node, j), counts_get(&node->cuts, j),
                     nodes[0] + 1, checker_have(&checker->nodes[nodes[0]], j),
                     counts_get(&checker->nodes[nodes[0]].cuts, j), history->authors[j].fork,
                     checker_have(node, j) == checker_have(&checker->nodes[nodes[0]], j)
@@ -776,7 +756,7 @@ bool checker_has_writer(const struct checker *checker, const unsigned *nodes, si
 unsigned checker_count_copies(const struct checker *checker, const struct node_record *node,
                               const struct history_event *event)
 {
-    const uint8_t *original = event->supersedes != nullptr ? event->supersedes : event->hash;
+    const uint8_t *original = checker_original_hash(event);
     unsigned count = 0;
 
     for (uint32_t i = 0; i < checker->history.event_count; i++) {
@@ -824,7 +804,6 @@ void checker_reissues(struct checker *checker, const unsigned *nodes, size_t cou
 
         for (uint32_t j = 0; j < history->event_count; j++) {
             const struct history_event *event = &history->events[j];
-            char text[HISTORY_TEXT_MAX];
             unsigned issues;
 
             if (!event_set_has(&node->delivered, j) ||
@@ -840,7 +819,7 @@ void checker_reissues(struct checker *checker, const unsigned *nodes, size_t cou
             else if (issues == 0 || issues > copies_allowed(checker, event))
                 checker_report(checker, issues == 0 ? INVARIANT_DURABLE : INVARIANT_NO_REUSE,
                                "of an event that n%u holds behind a cut %u issues count\n  %s",
-                               nodes[i] + 1, issues, checker_event_text(checker, j, text));
+                               nodes[i] + 1, issues, checker_event_text(checker, j).text);
         }
     }
 }

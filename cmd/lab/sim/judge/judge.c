@@ -89,6 +89,15 @@ static struct line clock_text(const struct bench *bench, const struct counts *cl
     return line;
 }
 
+static struct line names_text(const struct bench *bench, struct node_set nodes)
+{
+    constexpr int NAMES_MAX_BYTES = 256;
+    struct line line;
+
+    script_names(bench->script, nodes, line.text, NAMES_MAX_BYTES);
+    return line;
+}
+
 static bool is_meant(const struct bench *bench, unsigned node)
 {
     return node_set_has(&bench->statement->nodes, node);
@@ -165,8 +174,6 @@ static void judge_contents(struct bench *bench, const struct counts *clock)
         uint32_t first = journal_first_of(journal, i);
         struct node_set others;
         struct node_set nodes;
-        char names[256];
-        char other_names[256];
 
         if (first == i || is_replaced(bench, i) || is_replaced(bench, first))
             continue;
@@ -176,10 +183,8 @@ static void judge_contents(struct bench *bench, const struct counts *clock)
             node_set_is_empty(node_set_without(nodes, others)) ||
             counts_get(clock, journal->events[i].author) < journal->events[i].seq)
             continue;
-        script_names(bench->script, nodes, names, sizeof(names));
-        script_names(bench->script, others, other_names, sizeof(other_names));
-        tell(bench, "%s, is at %s", event_text(bench, first).text, names);
-        tell(bench, "%s, is at %s", event_text(bench, i).text, other_names);
+        tell(bench, "%s, is at %s", event_text(bench, first).text, names_text(bench, nodes).text);
+        tell(bench, "%s, is at %s", event_text(bench, i).text, names_text(bench, others).text);
     }
 }
 
@@ -203,12 +208,9 @@ static void tell_groups(struct bench *bench)
     }
     for (unsigned size = 1; size <= journal->node_count; size++) {
         for (unsigned i = 0; i < journal->node_count; i++) {
-            char names[256];
-
             if (sizes[i] != size)
                 continue;
-            script_names(bench->script, groups[i], names, sizeof(names));
-            tell(bench, "%s %s %s", names, size == 1 ? "has" : "have",
+            tell(bench, "%s %s %s", names_text(bench, groups[i]).text, size == 1 ? "has" : "have",
                  clock_text(bench, &journal->nodes[i].clock).text);
         }
     }
@@ -249,8 +251,6 @@ static void judge_no_loss(struct bench *bench)
 
     require_up(bench);
     for (uint32_t i = 0; i < journal->event_count; i++) {
-        char missing[256] = "";
-        char holding[256] = "";
         struct node_set lacks = {};
         struct node_set holds = {};
 
@@ -267,10 +267,9 @@ static void judge_no_loss(struct bench *bench)
         }
         if (node_set_is_empty(lacks))
             continue;
-        script_names(bench->script, lacks, missing, sizeof(missing));
-        script_names(bench->script, holds, holding, sizeof(holding));
-        tell(bench, "%s, is not at %s; it is at %s", event_text(bench, i).text, missing,
-             node_set_is_empty(holds) ? "no node that runs" : holding);
+        tell(bench, "%s, is not at %s; it is at %s", event_text(bench, i).text,
+             names_text(bench, lacks).text,
+             node_set_is_empty(holds) ? "no node that runs" : names_text(bench, holds).text);
     }
 }
 
@@ -320,14 +319,13 @@ static void judge_deliveries(struct bench *bench)
     tell(bench, "there were %" PRIu64 " deliveries", sum);
     for (uint32_t i = 0; i < bench->journal->event_count; i++) {
         struct node_set missing = {};
-        char names[256];
 
         for (unsigned j = 0; j < bench->journal->node_count; j++)
             if (is_meant(bench, j) && !event_set_has(&bench->journal->nodes[j].shown, i))
                 node_set_add(&missing, j);
-        script_names(bench->script, missing, names, sizeof(names));
         if (!node_set_is_empty(missing) && bench->journal->events[i].is_payload)
-            tell(bench, "%s, was not shown at %s", event_text(bench, i).text, names);
+            tell(bench, "%s, was not shown at %s", event_text(bench, i).text,
+                 names_text(bench, missing).text);
     }
 }
 

@@ -92,9 +92,7 @@ static const struct journal_entry *follow(const struct journal *journal, size_t 
     const struct journal_entry *entry = &journal->entries[index];
 
     if (entry->kind == JOURNAL_ASKED) {
-        writer->open =
-            room_for(writer->open, &writer->capacity, writer->count + 1, sizeof(*writer->open));
-        writer->open[writer->count++] = index;
+        *ROOM_ADD(writer->open, writer->count, writer->capacity) = index;
     } else if (entry->kind == JOURNAL_NOTICE && entry->is_refusal) {
         /* A write that is too large is refused at once, while older ones may wait. */
         if (writer->first < writer->count && writer->open[writer->count - 1] == index - 1)

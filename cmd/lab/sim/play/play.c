@@ -11,11 +11,6 @@
 #include "cmd/lab/sim/play/play_state.h"
 #include "gossip/base/least.h"
 
-uint64_t play_now(const struct play *play)
-{
-    return play->stage->ops->now_ms(play->stage);
-}
-
 struct check *play_add_check(struct play *play, unsigned line)
 {
     const struct statement *statement = script_statement_in(play->script, line);
@@ -130,11 +125,6 @@ void play_require(struct play *play, unsigned line, bool is_done)
         snprintf(check->title, sizeof(check->title), "the run can go on");
     text_print(&check->witness, "%s\n", play->stage->explanation);
     play_advise(play, check);
-}
-
-bool play_runs(const struct play *play, unsigned node)
-{
-    return journal_process(play->stage->journal, node) == PROCESS_UP;
 }
 
 bool play_is_at(const struct play *play, const struct statement *statement, unsigned node)

@@ -22,16 +22,6 @@ struct plan {
     uint64_t next_ms;
 };
 
-static uint64_t now_of_stage(const struct play *play)
-{
-    return play->stage->ops->now_ms(play->stage);
-}
-
-static bool runs(const struct play *play, unsigned node)
-{
-    return journal_process(play->stage->journal, node) == PROCESS_UP;
-}
-
 static void add_prune(struct plan *plan, const struct statement *statement, uint64_t due_ms)
 {
     if (statement->kind != STATEMENT_PRUNE || due_ms == UINT64_MAX)
@@ -85,7 +75,7 @@ struct ahead play_ahead_after(struct ahead ahead, const struct statement *statem
 
 static struct plan make_plan(const struct play *play)
 {
-    struct plan plan = {.now_ms = now_of_stage(play), .next_ms = UINT64_MAX};
+    struct plan plan = {.now_ms = play_now(play), .next_ms = UINT64_MAX};
 
     for (size_t i = 0; i < play->repeated_count; i++)
         add_prune(&plan, &play->script->statements[play->repeated[i].index],
@@ -115,7 +105,7 @@ bool play_look_before_prunes(struct play *play)
             looks->enough_ms = plan.now_ms + AHEAD_MS - 3 * (uint64_t)SAMPLE_MS;
         looks->has_any = true;
         looks->last_ms = plan.now_ms;
-        if (runs(play, i) && !play->stage->ops->look_at_peers(play->stage, i))
+        if (play_runs(play, i) && !play->stage->ops->look_at_peers(play->stage, i))
             return false;
     }
     return true;
@@ -126,7 +116,7 @@ static bool is_prepared(const struct play *play, unsigned node)
     const struct looks *looks = &play->looks[node];
 
     return looks->has_any && looks->last_ms >= looks->enough_ms &&
-           now_of_stage(play) <= looks->last_ms + AHEAD_MS;
+           play_now(play) <= looks->last_ms + AHEAD_MS;
 }
 
 static bool is_held_back(const struct stage_pruned *pruned)
@@ -140,17 +130,17 @@ static bool prune_in_time(struct play *play, unsigned node, const struct gossip_
                           struct stage_pruned *pruned)
 {
     struct stage *stage = play->stage;
-    uint64_t end_ms = now_of_stage(play) + PATIENCE_MS;
+    uint64_t end_ms = play_now(play) + PATIENCE_MS;
 
-    for (uint64_t pause_ms = LOOK_MS; runs(play, node); pause_ms += pause_ms / 2) {
+    for (uint64_t pause_ms = LOOK_MS; play_runs(play, node); pause_ms += pause_ms / 2) {
         uint64_t until_ms;
 
         if (!stage->ops->prune(stage, node, rules, 0, pruned))
             return false;
-        if (!is_held_back(pruned) || now_of_stage(play) >= end_ms)
+        if (!is_held_back(pruned) || play_now(play) >= end_ms)
             break;
-        until_ms = least(now_of_stage(play) + pause_ms, end_ms);
-        while (now_of_stage(play) < until_ms)
+        until_ms = least(play_now(play) + pause_ms, end_ms);
+        while (play_now(play) < until_ms)
             if (!stage->ops->advance(stage, until_ms))
                 return false;
     }
@@ -173,6 +163,6 @@ bool play_prune(struct play *play, const struct statement *statement, unsigned n
             : !stage->ops->prune(stage, node, &rules, patience_ms, &pruned))
         return false;
     snprintf(line, sizeof(line), "pruned %" PRIu64 " events; kept: %s", pruned.events, pruned.why);
-    journal_notice(stage->journal, now_of_stage(play), node, line);
+    journal_notice(stage->journal, play_now(play), node, line);
     return true;
 }

@@ -148,6 +148,16 @@ struct play {
     bool has_left_out; /* The last turn of a repeated statement has left out a node. */
 };
 
+static inline uint64_t play_now(const struct play *play)
+{
+    return play->stage->ops->now_ms(play->stage);
+}
+
+static inline bool play_runs(const struct play *play, unsigned node)
+{
+    return journal_process(play->stage->journal, node) == PROCESS_UP;
+}
+
 /* When the next turn is due; UINT64_MAX: there is none. */
 static inline uint64_t play_next_due(const struct play *play, const struct repeated *repeated)
 {
@@ -163,7 +173,6 @@ static inline uint64_t play_next_due(const struct play *play, const struct repea
 
 /* ---- play.c ---- */
 
-uint64_t play_now(const struct play *play);
 struct check *play_add_check(struct play *play, unsigned line);
 
 /* Ends the run if the stage could not do what it was told. */
@@ -171,8 +180,6 @@ void play_require(struct play *play, unsigned line, bool is_done);
 
 /* Gives a failed check its advice, if a wait or a goodbye may be the cause. */
 void play_advise(const struct play *play, struct check *check);
-
-bool play_runs(const struct play *play, unsigned node);
 
 /* Whether a statement writes or reads at node. A star leaves out nodes that are no members now. */
 bool play_is_at(const struct play *play, const struct statement *statement, unsigned node);

@@ -14,11 +14,6 @@
 
 constexpr int LINES_MAX = 8; /* Of unchecked writes in the witness. */
 
-static bool runs(const struct play *play, unsigned node)
-{
-    return journal_process(play->stage->journal, node) == PROCESS_UP;
-}
-
 void play_owe_write(struct play *play, const struct statement *statement, unsigned node)
 {
     struct owed *owed = &play->owed;
@@ -26,8 +21,8 @@ void play_owe_write(struct play *play, const struct statement *statement, unsign
 
     while (owed->write_count <= index)
         *ROOM_ADD(owed->writes, owed->write_count, owed->write_capacity) = (struct owed_write){};
-    owed->writes[index] = (struct owed_write){
-        .is_made = true, .is_owed = true, .last_ms = play->stage->ops->now_ms(play->stage)};
+    owed->writes[index] =
+        (struct owed_write){.is_made = true, .is_owed = true, .last_ms = play_now(play)};
     owed->last_writes[node] = index + 1;
 }
 
@@ -78,7 +73,7 @@ static bool settle_writes(struct play *play, const struct statement *check)
     }
     /* A check with a time does not wait for a slow write, and so may have come before it. */
     for (unsigned i = 0; i < play->script->node_count; i++)
-        if (owed->last_writes[i] > 0 && runs(play, i) &&
+        if (owed->last_writes[i] > 0 && play_runs(play, i) &&
             play->stage->ops->waiting(play->stage, node_set_of(i), true) > 0)
             owed->writes[owed->last_writes[i] - 1].is_owed = true;
     return is_about_any;
@@ -88,7 +83,7 @@ static void settle_nodes(struct play *play, const struct statement *check, bool 
 {
     for (unsigned i = 0; i < play->script->node_count; i++) {
         struct owed_node *owed = &play->owed.nodes[i];
-        bool is_judged = runs(play, i) || node_set_has(&play->asked.covered, i);
+        bool is_judged = play_runs(play, i) || node_set_has(&play->asked.covered, i);
         bool is_told = check->spares_down || node_set_has(&check->others, i);
 
         if (!statement_has(check, TRAIT_OF_NODES) || !node_set_has(&check->nodes, i))

@@ -185,6 +185,13 @@ static int copy_values(struct sim *sim, const struct gossip_query *query, struct
     return result;
 }
 
+/* The world could not read at the node. That may have ended its process. */
+static void fail_unread(struct sim *sim, struct reading *reading)
+{
+    sim_see_ends(sim, 0);
+    reading_fail(reading, sim->is_up[reading->node] ? "it is not ready yet" : "it has ended");
+}
+
 static void read_sum(struct sim *sim, struct reading *reading)
 {
     char text[24];
@@ -192,8 +199,7 @@ static void read_sum(struct sim *sim, struct reading *reading)
     int error;
 
     if (!world_read_sum(sim->world, sim->numbers[reading->node], reading->key, &sum, &error)) {
-        sim_see_ends(sim, 0);
-        reading_fail(reading, sim->is_up[reading->node] ? "it is not ready yet" : "it has ended");
+        fail_unread(sim, reading);
     } else if (error < 0) {
         reading_fail(reading, error == GOSSIP_ERR_STALE ? "a total has several values"
                               : error == GOSSIP_ERR_LIMIT
@@ -219,21 +225,16 @@ static bool sim_read_values(struct stage *stage, struct reading *reading)
     if (error == GOSSIP_ERR_INDEXING || error == GOSSIP_ERR_LEFT || error == GOSSIP_ERR_EVICTED) {
         reading->is_put_off = error == GOSSIP_ERR_INDEXING;
         reading_fail(reading, reading->is_put_off ? READING_PUT_OFF : gossip_strerror(error));
-        return sim_goes_on(sim);
-    }
-    if (reading->is_sum) {
+    } else if (reading->is_sum) {
         read_sum(sim, reading);
-        return sim_goes_on(sim);
+    } else if (world_read(sim->world, number, &query, &reading->context)) {
+        /* The checker must know what each context stands for, so the world reads first. */
+        error = copy_values(sim, &query, reading);
+        if (error < 0)
+            reading_fail(reading, gossip_strerror(error));
+    } else {
+        fail_unread(sim, reading);
     }
-    /* The checker must know what each context stands for, so the world reads first. */
-    if (!world_read(sim->world, number, &query, &reading->context)) {
-        sim_see_ends(sim, 0);
-        reading_fail(reading, sim->is_up[reading->node] ? "it is not ready yet" : "it has ended");
-        return sim_goes_on(sim);
-    }
-    error = copy_values(sim, &query, reading);
-    if (error < 0)
-        reading_fail(reading, gossip_strerror(error));
     return sim_goes_on(sim);
 }
 

@@ -26,7 +26,6 @@ constexpr int SCRIPT_EVENTS_MAX = 100000; /* In a whole script. */
 constexpr int SCRIPT_PAYLOAD_MAX = 65536;
 constexpr int SCRIPT_DAY_MS = 24 * 3600 * 1000;
 constexpr uint64_t SCRIPT_TIME_MAX = UINT64_C(400) * SCRIPT_DAY_MS;
-constexpr int SCRIPT_PARTS_MAX = SCRIPT_NODES_MAX;
 constexpr int SCRIPT_ERROR_MAX = 768;
 constexpr int SCRIPT_MARKS_MAX = 8;      /* In one text. */
 constexpr int SCRIPT_MARK_SIZE = 10;     /* The most digits that stand in for one. */

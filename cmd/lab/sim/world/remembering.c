@@ -17,9 +17,7 @@ struct verdict {
 };
 
 struct agreement {
-    uint8_t name[NAME_SIZE];
-    bool is_known;
-    bool answer;
+    struct verdict verdict;
     uint8_t shared[SHARED_SIZE];
 };
 
@@ -128,14 +126,11 @@ static bool remembering_agree(uint8_t ret_shared[SHARED_SIZE],
     uint8_t name[NAME_SIZE];
     struct agreement *place = &known->agreements[name_question("agree", pieces, 2, name)];
 
-    if (!place->is_known || memcmp(place->name, name, sizeof(name)) != 0) {
-        place->answer = gossip_crypto_sodium()->agree(place->shared, secret, key);
-        place->is_known = true;
-        memcpy(place->name, name, sizeof(name));
-    }
-    if (place->answer)
+    if (!recall(&place->verdict, name))
+        place->verdict.answer = gossip_crypto_sodium()->agree(place->shared, secret, key);
+    if (place->verdict.answer)
         memcpy(ret_shared, place->shared, sizeof(place->shared));
-    return place->answer;
+    return place->verdict.answer;
 }
 
 const struct gossip_crypto *remembering_crypto(void)

@@ -3,14 +3,12 @@
 #include <endian.h>
 #include <string.h>
 
+#include "gossip/base/splitmix.h"
+
 void trace_number(struct trace *trace, uint64_t number)
 {
     /* The finalizer of splitmix64: every bit of hash and number affects every bit of the result. */
-    uint64_t z = (trace->hash ^ number) + UINT64_C(0x9e3779b97f4a7c15);
-
-    z = (z ^ z >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-    z = (z ^ z >> 27) * UINT64_C(0x94d049bb133111eb);
-    trace->hash = z ^ z >> 31;
+    trace->hash = splitmix_next(&(struct splitmix){trace->hash ^ number});
 }
 
 void trace_bytes(struct trace *trace, const void *data, size_t size)

@@ -55,9 +55,7 @@ void world_set_narrator(struct world *world, world_narrator *narrator, void *con
 
 static uint64_t due_of(const struct world *world, unsigned number)
 {
-    const struct world_node *node = &world->nodes[number];
-
-    return node->chores_ms < node->wake_ms ? node->chores_ms : node->wake_ms;
+    return least(world->nodes[number].chores_ms, world->nodes[number].wake_ms);
 }
 
 static bool wakes_before(const struct world *world, unsigned a, unsigned b)
@@ -85,9 +83,9 @@ static void heap_sift(struct world *world, size_t place)
     for (;;) {
         size_t child = 2 * place + 1;
 
-        if (child >= world->heap_count)
+        if (child >= world->count)
             break;
-        if (child + 1 < world->heap_count &&
+        if (child + 1 < world->count &&
             wakes_before(world, world->heap[child + 1], world->heap[child]))
             child++;
         if (!wakes_before(world, world->heap[child], node))
@@ -106,7 +104,7 @@ void world_set_wake(struct world *world, struct world_node *node, uint64_t wake_
 
 void world_wake(struct world *world, struct world_node *node)
 {
-    uint64_t soon = world->now_ms > node->busy_until_ms ? world->now_ms : node->busy_until_ms;
+    uint64_t soon = most(world->now_ms, node->busy_until_ms);
 
     if (node->state == WORLD_UP && soon < node->wake_ms)
         world_set_wake(world, node, soon);
@@ -163,8 +161,7 @@ struct world_node *world_add_node(struct world *world, struct gossip_identity *i
     node->clock.passed_ms = world->now_ms; /* So the wall clock of a late node is right too. */
     node->identity = identity;
     if (identity == nullptr) {
-        for (size_t i = 0; i < sizeof(seed); i++)
-            seed[i] = (uint8_t)(splitmix_next(&node->lots) >> 56);
+        node->time.ops->random(&node->time, seed, sizeof(seed));
         snprintf(name, sizeof(name), "n%u", node->number + 1);
         if (identity_make(world->crypto, world->cluster, name, rights_of(world, node->number), seed,
                           &node->identity) < 0)
@@ -179,9 +176,8 @@ struct world_node *world_add_node(struct world *world, struct gossip_identity *i
     world_take_address(world, node);
     node->wake_ms = node->chores_ms = UINT64_MAX;
     world->count++;
-    world->heap_count++;
-    heap_set(world, world->heap_count - 1, node->number);
-    heap_sift(world, world->heap_count - 1);
+    heap_set(world, world->count - 1, node->number);
+    heap_sift(world, world->count - 1);
     if (identity == nullptr)
         world_age_store(node);
     if (world->checker != nullptr)
@@ -741,7 +737,7 @@ static void run_due(struct world *world)
         else if (world->rogue != nullptr)
             world->options.rogue->hear(world->rogue);
     }
-    while (!world_stands_still(world) && world->heap_count > 0 &&
+    while (!world_stands_still(world) && world->count > 0 &&
            due_of(world, world->heap[0]) <= world->now_ms) {
         struct world_node *node = &world->nodes[world->heap[0]];
 
@@ -757,7 +753,7 @@ static uint64_t next_due(const struct world *world)
 {
     uint64_t due = virtual_network_due(world->network);
 
-    if (world->heap_count > 0 && due_of(world, world->heap[0]) < due)
+    if (world->count > 0 && due_of(world, world->heap[0]) < due)
         due = due_of(world, world->heap[0]);
     if (world->rogue != nullptr && world->options.rogue->due(world->rogue) < due)
         due = world->options.rogue->due(world->rogue);

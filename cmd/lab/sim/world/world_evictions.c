@@ -106,12 +106,12 @@ const struct gossip_cluster *world_newest_key(const struct world *world)
     return world->renewed_count > 0 ? world->renewed[world->renewed_count - 1] : world->cluster;
 }
 
-static struct eviction *add_eviction(struct world *world)
+void world_note_eviction(struct world *world, const struct eviction *eviction)
 {
-    world->evictions = room_for(world->evictions, &world->eviction_capacity,
-                                world->eviction_count + 1, sizeof(*world->evictions));
+    *ROOM_ADD(world->evictions, world->eviction_count, world->eviction_capacity) = *eviction;
     world->stats.evictions++;
-    return &world->evictions[world->eviction_count++];
+    if (world->checker != nullptr)
+        checker_evicted(world->checker, eviction->bytes, eviction->size);
 }
 
 bool world_evict(struct world *world, unsigned number, unsigned told, uint64_t lot)
@@ -121,19 +121,17 @@ bool world_evict(struct world *world, unsigned number, unsigned told, uint64_t l
     struct eviction_last last[GOSSIP_EVICTION_EPOCHS_MAX];
     struct splitmix lots = {lot};
     struct signer signer = cluster_signer(world->cluster);
-    struct eviction *eviction;
+    struct eviction eviction = {};
     size_t count;
 
     if (!can_be_told(witness) || witness->is_observer || world_stands_still(world))
         return false;
     count = choose_last(witness, evicted->key, &lots, last);
-    eviction = add_eviction(world);
-    eviction_make(world->crypto, &signer, evicted->key, last, count, eviction);
-    if (world->checker != nullptr)
-        checker_evicted(world->checker, eviction->bytes, eviction->size);
+    eviction_make(world->crypto, &signer, evicted->key, last, count, &eviction);
+    world_note_eviction(world, &eviction);
     world_narrate(world, "n%u is evicted, %zu of its epochs named, and n%u is told", number + 1,
                   count, told + 1);
-    tell_eviction(witness, eviction);
+    tell_eviction(witness, &eviction);
     return true;
 }
 
@@ -158,9 +156,7 @@ static bool note_records(struct world *world, const struct gossip_node *inner, c
             !eviction_read(inner->crypto, record->bytes, record->size, &eviction) ||
             (key != nullptr && !eviction_excludes(&eviction, inner->identity->cluster, key)))
             continue;
-        if (world->checker != nullptr)
-            checker_evicted(world->checker, eviction.bytes, eviction.size);
-        *add_eviction(world) = eviction;
+        world_note_eviction(world, &eviction);
         is_any = true;
     }
     return is_any;
@@ -196,7 +192,7 @@ bool world_remove(struct world *world, unsigned number, unsigned told, bool is_c
     struct world_node *witness = &world->nodes[told];
     const uint8_t *key = world->nodes[number].identity->key;
     struct signer signer = cluster_signer(world_newest_key(world));
-    struct eviction *removal;
+    struct eviction removal = {};
 
     if (can_be_told(witness) &&
         gossip_remove(witness->gossip, key, 1, world_newest_key(world)) >= 0 &&
@@ -206,10 +202,8 @@ bool world_remove(struct world *world, unsigned number, unsigned told, bool is_c
     }
     if (!is_certain || world_is_evicted(world, number))
         return false;
-    removal = add_eviction(world);
-    eviction_make_removal(world->crypto, &signer, key, 1, removal);
-    if (world->checker != nullptr)
-        checker_evicted(world->checker, removal->bytes, removal->size);
+    eviction_make_removal(world->crypto, &signer, key, 1, &removal);
+    world_note_eviction(world, &removal);
     world_narrate(world, "n%u is removed, and nobody is told yet", number + 1);
     return false;
 }

@@ -271,33 +271,6 @@ unsigned world_clone(struct world *world, unsigned number)
     return clone->number;
 }
 
-void world_tell_names(struct world *world)
-{
-    struct gossip_address joins[USUAL_JOINS_MAX];
-    unsigned member = world_first_member(world);
-
-    for (unsigned i = 1; i < world->count && !world->options.unconnected; i++) {
-        struct world_node *node = &world->nodes[i];
-        size_t count = 0;
-        int error;
-
-        node->has_old_names = node->state == WORLD_PAUSED;
-        if (node->gossip == nullptr || node->state != WORLD_UP || node->server != nullptr)
-            continue;
-        for (unsigned j = 0; j < JOINS && j < world->count; j++)
-            if (j != i)
-                joins[count++] = world->nodes[j].address;
-        if (member >= JOINS && member != i)
-            joins[count++] = world->nodes[member].address;
-        for (unsigned j = 0; j < node->introduced_count; j++)
-            joins[count++] = world->nodes[node->introduced[j]].address;
-        error = gossip_joins_set(node->gossip, joins, count);
-        if (error < 0 && error != GOSSIP_ERR_NOMEM)
-            world_narrate(world, "n%u is not told: %s", i + 1, gossip_strerror(error));
-        world_set_deadline(node);
-    }
-}
-
 void world_introduce(struct world *world, unsigned number, unsigned other)
 {
     struct world_node *node = &world->nodes[number];

@@ -21,9 +21,9 @@ constexpr int EXPLANATION_MAX = 256;
 
 /* ---- Copies of a disk. ---- */
 
-static struct virtual_disk *copy_disk(const struct virtual_disk *disk)
+struct virtual_disk *world_copy_disk(const struct virtual_disk *disk, bool durable_only)
 {
-    struct virtual_disk_image *image = virtual_disk_copy(disk, false);
+    struct virtual_disk_image *image = virtual_disk_copy(disk, durable_only);
     struct virtual_disk *copy = virtual_disk_create(1);
 
     if (image == nullptr || copy == nullptr || !virtual_disk_restore(copy, image))
@@ -36,41 +36,23 @@ static int digest_record(void *context, const struct gossip_record *record)
 {
     struct trace *trace = context;
 
-    trace_number(trace, record->kind);
-    switch (record->kind) {
-    case GOSSIP_RECORD_META:
-        trace_bytes(trace, record->as.meta.name, strlen(record->as.meta.name));
-        trace_number(trace, record->as.meta.number);
-        trace_bytes(trace, record->as.meta.bytes, record->as.meta.size);
-        break;
-    case GOSSIP_RECORD_AUTHOR:
+    if (record->kind == GOSSIP_RECORD_AUTHOR) {
+        trace_number(trace, record->kind);
         trace_bytes(trace, record->as.author.id, GOSSIP_ID_SIZE);
         trace_number(trace, record->as.author.have);
         trace_number(trace, record->as.author.cut);
-        break;
-    case GOSSIP_RECORD_MENTION:
-        trace_number(trace, record->as.mention.author);
-        trace_number(trace, record->as.mention.mentioned);
-        break;
-    case GOSSIP_RECORD_EVENT:
-        trace_number(trace, record->as.event.delivery);
-        trace_bytes(trace, record->as.event.hash, GOSSIP_HASH_SIZE);
-        break;
-    case GOSSIP_RECORD_SIGNED:
-        trace_bytes(trace, record->as.signed_record.id, GOSSIP_HASH_SIZE);
-        break;
-    case GOSSIP_RECORD_PEER:
-        trace_bytes(trace, record->as.peer.key, GOSSIP_KEY_SIZE);
-        trace_number(trace, record->as.peer.address.port);
-        break;
+        return GOSSIP_OK;
     }
+    world_trace_record(trace, record);
+    if (record->kind == GOSSIP_RECORD_META)
+        trace_bytes(trace, record->as.meta.bytes, record->as.meta.size);
     return GOSSIP_OK;
 }
 
 /* A digest of all that the store on this disk holds; 0 if it cannot be read. */
 static uint64_t digest_of(const struct virtual_disk *disk)
 {
-    struct virtual_disk *copy = copy_disk(disk);
+    struct virtual_disk *copy = world_copy_disk(disk, false);
     struct trace trace = {1};
     struct gossip_store *store;
     int error =
@@ -136,10 +118,22 @@ static void note_fault(void *context, const char *line)
     world_narrate(node->world, "n%u: %s", node->number + 1, line);
 }
 
+static int open_offline(struct world_node *node, struct gossip_store *store,
+                        struct gossip **ret_gossip)
+{
+    const struct gossip_options options = {.size = sizeof(options),
+                                           .store = store,
+                                           .time = &node->time,
+                                           .identity = node->identity,
+                                           .crypto = node->world->crypto};
+
+    return lifecycle_create(&options, nullptr, 0, 0, ret_gossip);
+}
+
 /* Does what `gossip verify` does with the node's files. */
 static int verify(struct world_node *node)
 {
-    struct virtual_disk *copy = copy_disk(node->disk);
+    struct virtual_disk *copy = world_copy_disk(node->disk, false);
     char explanation[EXPLANATION_MAX] = "";
     struct gossip_store *store;
     struct gossip *gossip;
@@ -151,12 +145,7 @@ static int verify(struct world_node *node)
         virtual_disk_destroy(copy);
         return error;
     }
-    error = lifecycle_create(&(struct gossip_options){.size = sizeof(struct gossip_options),
-                                                      .store = store,
-                                                      .time = &node->time,
-                                                      .identity = node->identity,
-                                                      .crypto = node->world->crypto},
-                             nullptr, 0, 0, &gossip);
+    error = open_offline(node, store, &gossip);
     if (error < 0) {
         note_fault(node, store->ops->explain(store));
     } else {
@@ -181,7 +170,7 @@ static int show_salvage(void *context, gossip_record_visit *visit, void *visit_c
 static void rebuild(struct world_node *node)
 {
     struct world *world = node->world;
-    struct virtual_disk *old = copy_disk(node->disk);
+    struct virtual_disk *old = world_copy_disk(node->disk, false);
     struct virtual_disk *new = virtual_disk_create(1);
     struct gossip_recovered recovered = {};
     struct virtual_disk_image *image;
@@ -192,12 +181,7 @@ static void rebuild(struct world_node *node)
     if (new == nullptr || virtual_disk_open_store(new, WORLD_STORE_NAME, GOSSIP_SQLITE_CREATE,
                                                   nullptr, 0, &store) < 0)
         abort();
-    error = lifecycle_create(&(struct gossip_options){.size = sizeof(struct gossip_options),
-                                                      .store = store,
-                                                      .time = &node->time,
-                                                      .identity = node->identity,
-                                                      .crypto = world->crypto},
-                             nullptr, 0, 0, &gossip);
+    error = open_offline(node, store, &gossip);
     if (error >= 0) {
         struct gossip_floor_recovery floor = {.size = sizeof(floor)};
 

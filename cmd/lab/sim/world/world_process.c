@@ -260,6 +260,24 @@ static int set_back_cursor(struct world_node *node)
     return error;
 }
 
+/* Brings the checker and the program's cursor in line with the store that the node starts from. */
+static int follow_store(struct world_node *node)
+{
+    struct checker *checker = world_checker_of(node);
+    int error;
+
+    if (checker == nullptr)
+        return node->disk_is == CHECKER_AS_IT_WAS ? GOSSIP_OK : set_back_cursor(node);
+    checker_set_time(checker, node->world->now_ms);
+    error = checker_started(checker, node->number, node->store, node->disk_is);
+    if (error < 0)
+        return error;
+    if (node->disk_is != CHECKER_AS_IT_WAS)
+        node->cursor = least(node->cursor, checker_held(checker, node->number));
+    checker_cursor(checker, node->number, node->cursor);
+    return GOSSIP_OK;
+}
+
 unsigned world_first_member(const struct world *world)
 {
     unsigned number = 0;
@@ -304,17 +322,16 @@ void world_reboot(struct world *world, unsigned number)
     world_narrate(world, "the machine of n%u boots", number + 1);
 }
 
-size_t world_usual_joins(const struct world_node *node,
+/* The addresses that node is told to join. Returns how many. */
+static size_t list_joins(const struct world_node *node, bool with_stored,
                          struct gossip_address ret_joins[USUAL_JOINS_MAX])
 {
     const struct world *world = node->world;
     unsigned member = world_first_member(world);
     size_t count = 0;
 
-    if (node->joins_nobody)
-        return 0;
     for (unsigned i = 0; i < JOINS && i < world->count && !world->options.unconnected; i++) {
-        if (i != node->number && node->number > 0 && !has_stored(node, i))
+        if (i != node->number && node->number > 0 && (with_stored || !has_stored(node, i)))
             ret_joins[count++] = world->nodes[i].address;
     }
     if (member >= JOINS && member != node->number && !world->options.unconnected)
@@ -322,6 +339,23 @@ size_t world_usual_joins(const struct world_node *node,
     for (unsigned i = 0; i < node->introduced_count; i++)
         ret_joins[count++] = world->nodes[node->introduced[i]].address;
     return count;
+}
+
+void world_tell_names(struct world *world)
+{
+    for (unsigned i = 1; i < world->count && !world->options.unconnected; i++) {
+        struct world_node *node = &world->nodes[i];
+        struct gossip_address joins[USUAL_JOINS_MAX];
+        int error;
+
+        node->has_old_names = node->state == WORLD_PAUSED;
+        if (node->gossip == nullptr || node->state != WORLD_UP || node->server != nullptr)
+            continue;
+        error = gossip_joins_set(node->gossip, joins, list_joins(node, true, joins));
+        if (error < 0 && error != GOSSIP_ERR_NOMEM)
+            world_narrate(world, "n%u is not told: %s", i + 1, gossip_strerror(error));
+        world_set_deadline(node);
+    }
 }
 
 static struct gossip_options bare_options(const struct world_node *node)
@@ -422,34 +456,16 @@ void world_start(struct world *world, unsigned number)
         return;
     }
     error = judge_disk(node);
+    if (error >= 0)
+        error = follow_store(node);
     if (error < 0) {
         world_died(node, "cannot read its store", error, node->store->ops->explain(node->store));
         return;
     }
-    if (world_checker_of(node) != nullptr) {
-        checker_set_time(world->checker, world->now_ms);
-        error = checker_started(world->checker, number, node->store, node->disk_is);
-        if (error < 0) {
-            world_died(node, "cannot read its store", error,
-                       node->store->ops->explain(node->store));
-            return;
-        }
-        if (node->disk_is != CHECKER_AS_IT_WAS &&
-            node->cursor > checker_held(world->checker, number))
-            node->cursor = checker_held(world->checker, number);
-        checker_cursor(world->checker, number, node->cursor);
-    } else if (node->disk_is != CHECKER_AS_IT_WAS) {
-        error = set_back_cursor(node);
-        if (error < 0) {
-            world_died(node, "cannot read its store", error,
-                       node->store->ops->explain(node->store));
-            return;
-        }
-    }
     node->clock.monotonic_ms = splitmix_below(&node->lots, UINT64_C(1) << 40);
     node->clock.read_ms = 0;
     options.joins = joins;
-    options.join_count = world_usual_joins(node, joins);
+    options.join_count = node->joins_nobody ? 0 : list_joins(node, false, joins);
     if (node->config != nullptr)
         world_open_server(node, &options, &without);
     add_machine(node, &options);
@@ -473,12 +489,10 @@ void world_start(struct world *world, unsigned number)
         error = lifecycle_create(&options, world_twin(node), index_every(world), pack_least(world),
                                  &node->gossip);
     }
-    if (error < 0) {
+    if (error < 0)
         node->gossip = nullptr;
-        world_died(node, "cannot start", error, node->store->ops->explain(node->store));
-        return;
-    }
-    error = note_origin(node);
+    else
+        error = note_origin(node);
     if (error < 0) {
         world_died(node, "cannot start", error, node->store->ops->explain(node->store));
         return;
@@ -503,12 +517,10 @@ void world_start(struct world *world, unsigned number)
 
 static void end_disk(struct world_node *node, enum virtual_damage damage)
 {
-    if (node->disk == nullptr)
+    if (node->disk == nullptr || virtual_disk_is_crashed(node->disk))
         return;
-    if (!virtual_disk_is_crashed(node->disk)) {
-        virtual_disk_crash(node->disk);
-        node->damage = damage;
-    }
+    virtual_disk_crash(node->disk);
+    node->damage = damage;
 }
 
 void world_kill(struct world *world, unsigned number, enum virtual_damage damage)

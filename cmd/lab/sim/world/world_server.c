@@ -13,6 +13,7 @@
 #include "cmd/server/node/options.h"
 #include "cmd/server/node/pruner.h"
 #include "cmd/server/node/troubles.h"
+#include "gossip/base/least.h"
 #include "gossip/library/admin/member_expiry.h"
 #include "gossip/library/admin/ways.h"
 #include "gossip/library/reads/reader_steps.h"
@@ -344,12 +345,9 @@ void world_serve(struct world_node *node)
     if (gossip_timeout_ms(node->gossip) == 0 && !node->is_called)
         world_wake(world, node);
     wait_ms = server->asked_count > 0 ? 0 : (unsigned)joins_timeout_ms(server->joins);
-    if ((unsigned)pruner_timeout_ms(&server->pruner) < wait_ms)
-        wait_ms = (unsigned)pruner_timeout_ms(&server->pruner);
-    if ((unsigned)lan_timeout_ms(&server->lan) < wait_ms)
-        wait_ms = (unsigned)lan_timeout_ms(&server->lan);
-    if ((unsigned)troubles_timeout_ms(&server->troubles) < wait_ms)
-        wait_ms = (unsigned)troubles_timeout_ms(&server->troubles);
+    wait_ms = (unsigned)least(wait_ms, (unsigned)pruner_timeout_ms(&server->pruner));
+    wait_ms = (unsigned)least(wait_ms, (unsigned)lan_timeout_ms(&server->lan));
+    wait_ms = (unsigned)least(wait_ms, (unsigned)troubles_timeout_ms(&server->troubles));
     set_chores(node, (int)wait_ms < 0
                          ? UINT64_MAX
                          : world->now_ms + world_time_of(node, wait_ms > 0 ? wait_ms : 1));

@@ -218,7 +218,6 @@ struct world {
     struct world_node *nodes;
     unsigned count;
     unsigned *heap; /* A heap of node numbers: the node that wakes first is at the top. */
-    size_t heap_count;
     struct eviction *evictions; /* All that were issued. */
     size_t eviction_count;
     size_t eviction_capacity;
@@ -327,6 +326,7 @@ void world_note_move(struct world_node *node);
 /* world_evictions.c: the key that the cluster has now; and a node has removed expired members. */
 const struct gossip_cluster *world_newest_key(const struct world *world);
 void world_note_expired(struct world_node *node);
+void world_note_eviction(struct world *world, const struct eviction *eviction); /* Copies it. */
 
 /* world_retention.c: prunes a slice if world_keep() says so. The process may end. */
 void world_go_on_pruning(struct world_node *node);
@@ -348,6 +348,7 @@ extern const struct gossip_store_ops world_watched_observer_ops;
 extern const struct gossip_table_ops world_watched_table_ops;
 struct twin *world_twin(struct world_node *node);             /* For lifecycle_create(). */
 extern const struct gossip_table_ops world_limited_table_ops; /* With store_max or has_reserve. */
+void world_trace_record(struct trace *trace, const struct gossip_record *record);
 bool world_overhear(void *context, unsigned from, unsigned to,
                     const struct gossip_datagram *datagram);
 
@@ -366,6 +367,9 @@ void world_note_delay(struct world_node *node); /* How long the disk takes. */
 void world_look_after(struct world_node *node);
 int world_find_evidence(struct world_node *node, bool *ret_any);
 
+/* A new disk with the files of disk; with durable_only, as a loss of power would leave them. */
+struct virtual_disk *world_copy_disk(const struct virtual_disk *disk, bool durable_only);
+
 /* world_process.c: restarts the machine of a node that is down, if it has lost power. */
 void world_mend_crash(struct world_node *node);
 
@@ -375,10 +379,6 @@ const char *world_damage_name(enum virtual_damage damage);
 /* The first node that has not left and was not evicted or retired; 0 if there is none. All nodes
  * are told to join the first two nodes; if both are gone, they are told to join this one too. */
 unsigned world_first_member(const struct world *world);
-
-/* The addresses that node is told at its start, unless it has its own. Returns how many. */
-size_t world_usual_joins(const struct world_node *node,
-                         struct gossip_address ret_joins[USUAL_JOINS_MAX]);
 
 /* world_faults.c: opens the SQLite store of a node that is down, as a verb does. */
 int world_open_files(struct world_node *node, struct gossip_store **ret_store);

@@ -25,7 +25,7 @@ static int watched_load(struct gossip_store *store, gossip_record_visit *visit, 
     return inner->ops->load(inner, visit, context);
 }
 
-static void trace_record(struct trace *trace, const struct gossip_record *record)
+void world_trace_record(struct trace *trace, const struct gossip_record *record)
 {
     trace_number(trace, record->kind);
     switch (record->kind) {
@@ -130,7 +130,6 @@ static bool holds(struct gossip_store *store, const struct gossip_record *record
 static bool would_outlive_a_crash(const struct world_node *node,
                                   const struct gossip_record *records, size_t count)
 {
-    struct virtual_disk_image *image;
     struct gossip_store *store;
     struct virtual_disk *other;
     bool is_held;
@@ -139,11 +138,7 @@ static bool would_outlive_a_crash(const struct world_node *node,
     if (node->disk == nullptr || node->is_observer ||
         !virtual_disk_is_unsynced(node->disk, LOG_NAME))
         return true;
-    image = virtual_disk_copy(node->disk, true);
-    other = virtual_disk_create(1);
-    if (image == nullptr || other == nullptr || !virtual_disk_restore(other, image))
-        abort();
-    virtual_disk_image_destroy(image);
+    other = world_copy_disk(node->disk, true);
     is_held =
         virtual_disk_open_store(other, "node.db", GOSSIP_SQLITE_OPEN, nullptr, 0, &store) >= 0;
     if (is_held) {
@@ -229,7 +224,7 @@ static void count_save(struct world_node *node, int result)
     trace_number(&world->trace, node->number);
     trace_number(&world->trace, (uint64_t)-result);
     for (size_t i = 0; i < count; i++) {
-        trace_record(&world->trace, &records[i]);
+        world_trace_record(&world->trace, &records[i]);
         world->stats.packed_sets += records[i].kind == GOSSIP_RECORD_MENTION &&
                                     records[i].as.mention.mentioned > MENTIONS_SET;
     }
