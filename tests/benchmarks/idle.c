@@ -8,6 +8,7 @@
 
 #include "cmd/lab/sim/world/world.h"
 #include "tests/benchmarks/node.h"
+#include "tests/support/worlds.h"
 
 constexpr int SETTLING_MS = 600000;
 constexpr int HOUR_MS = 3600000;

@@ -10,6 +10,7 @@
 
 #include "cmd/lab/sim/world/world.h"
 #include "tests/benchmarks/node.h"
+#include "tests/support/worlds.h"
 
 constexpr int LINK_MS = 10;
 constexpr int SETTLING_MS = 300000;

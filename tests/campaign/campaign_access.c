@@ -9,6 +9,7 @@
 #include "gossip/base/least.h"
 #include "gossip/library/service.h"
 #include "tests/campaign/site.h"
+#include "tests/support/worlds.h"
 
 /* By then nodes have forgotten which lines were narrow, and which forwarders have failed. */
 constexpr int FORGOTTEN_MS = 600 * SECOND_MS;

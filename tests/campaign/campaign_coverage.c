@@ -1,5 +1,6 @@
 /* The names of what campaigns count, and the sums over many runs. */
 #include "tests/campaign/campaign.h"
+#include "tests/support/checks.h"
 
 #include <stdio.h>
 

@@ -4,6 +4,7 @@
 #include "gossip/base/least.h"
 #include "gossip/membership.h"
 #include "tests/campaign/rogue_state.h"
+#include "tests/support/worlds.h"
 
 /* Three of world_key() begin with each of these. */
 static const struct write_limit limits[] = {{true, "k0"}, {true, "k0"}, {true, "k1"}, {true, "k1"},

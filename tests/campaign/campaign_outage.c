@@ -9,6 +9,7 @@
 #include "gossip/base/least.h"
 #include "gossip/library/handle.h"
 #include "gossip/members/presence.h"
+#include "tests/support/worlds.h"
 
 constexpr int SETTLE_MS = 300 * SECOND_MS;
 constexpr int LOOK_MS = 500;

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "cmd/lab/base/allocate.h"
+#include "tests/support/worlds.h"
 
 constexpr int KEPT = 4;
 

@@ -31,7 +31,7 @@ campaign_sources = files(
   'spreading.c',
   'times.c',
 )
-campaign = declare_dependency(dependencies: lab_internal,
+campaign = declare_dependency(dependencies: tested_lab,
   link_with: static_library('campaign', campaign_sources, dependencies: lab_internal))
 
 links = [campaign, fast_lab]

@@ -11,6 +11,7 @@
 #include "gossip/library/service.h"
 #include "gossip/sync/send/flow.h"
 #include "tests/campaign/rogue_state.h"
+#include "tests/support/checks.h"
 
 constexpr int ROGUE_PORT = 6001;
 constexpr int FLOODED = 16;    /* Events that it writes at once. */

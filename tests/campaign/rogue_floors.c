@@ -10,6 +10,7 @@
 #include "gossip/members/cuts.h"
 #include "gossip/state/outbox.h"
 #include "gossip/sync/send/pages.h"
+#include "tests/support/checks.h"
 
 /* What is wrong with a page. */
 enum flaw { FLAW_WITHHELD, FLAW_SHORT, FLAW_BODY, FLAW_TWICE, FLAW_NOISE, FLAWS };

@@ -9,6 +9,7 @@
 #include "cmd/lab/sim/world/world_state.h"
 #include "gossip/base/bytes.h"
 #include "gossip/library/service.h"
+#include "tests/support/checks.h"
 
 constexpr int PART_SIZE = 700;
 constexpr int FRAME_SIZE = 128; /* What an event takes beside its payload, at most. */

@@ -6,6 +6,7 @@
 
 #include "cmd/lab/base/allocate.h"
 #include "gossip/library/service.h"
+#include "tests/support/worlds.h"
 
 constexpr int MINUTE_MS = 60000;
 constexpr int PATIENCE_MS = 60 * MINUTE_MS;

@@ -1,5 +1,7 @@
 #include "tests/campaign/spreading.h"
 
+#include "tests/support/worlds.h"
+
 constexpr int EVENTS = 4;
 constexpr int PAUSE_MS = 1000;
 

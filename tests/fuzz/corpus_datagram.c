@@ -16,6 +16,7 @@
 #include "gossip/state/state.h"
 #include "tests/fuzz/fuzz_datagram.h"
 #include "tests/fuzz/partner.h"
+#include "tests/support/worlds.h"
 
 constexpr int KINDS = 8 + MESSAGE_KINDS;
 constexpr int OF_EACH = 3;

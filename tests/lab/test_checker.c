@@ -16,6 +16,8 @@
 #include "cmd/lab/sim/world/world.h"
 #include "gossip/clocks/hlc.h"
 #include "gossip/format/datagram.h"
+#include "tests/support/checks.h"
+#include "tests/support/worlds.h"
 
 /* ---- What is sound. ---- */
 

@@ -15,6 +15,7 @@
 #include "cmd/lab/sim/world/standin.h"
 #include "gossip/format/eviction.h"
 #include "gossip/format/identity.h"
+#include "tests/support/checks.h"
 
 /* The disk of n1 is older than n1:2, and its clock older than nothing. */
 static void set_n1_back(struct town *town, enum checker_disk disk)

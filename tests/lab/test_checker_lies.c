@@ -16,6 +16,8 @@
 #include "gossip/format/event.h"
 #include "gossip/format/frame.h"
 #include "gossip/format/identity.h"
+#include "tests/support/checks.h"
+#include "tests/support/worlds.h"
 
 constexpr int NODES = 2;
 constexpr int WALL_MS = 1000000;

@@ -16,6 +16,7 @@
 #include "gossip/format/identity.h"
 #include "gossip/library/lifecycle.h"
 #include "tests/campaign/spreading.h"
+#include "tests/support/worlds.h"
 
 static const struct virtual_link usual = {.latency_ms = 5, .jitter_ms = 40, .loss_ppm = 50000};
 

@@ -13,6 +13,7 @@
 #include "gossip/format/eviction.h"
 #include "gossip/library/service.h"
 #include "gossip/members/cuts.h"
+#include "tests/support/worlds.h"
 
 constexpr int SECOND_MS = 1000;
 constexpr int MEET_MS = 10 * SECOND_MS; /* By then all nodes know each other. */

@@ -8,6 +8,7 @@
 #include "cmd/lab/sim/world/world.h"
 #include "gossip/limits.h"
 #include "store/virtual/virtual_disk.h"
+#include "tests/support/worlds.h"
 
 #include <inttypes.h>
 #include <setjmp.h>

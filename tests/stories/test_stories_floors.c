@@ -19,6 +19,7 @@
 #include "gossip/reader.h"
 #include "gossip/renewal.h"
 #include "gossip/transport.h"
+#include "tests/support/checks.h"
 
 constexpr int ABSENT = 5 * STORY_MINUTE_MS;
 

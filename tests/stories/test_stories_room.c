@@ -19,6 +19,7 @@
 #include "gossip/members/holdings.h"
 #include "gossip/membership.h"
 #include "gossip/values/segment.h"
+#include "tests/support/checks.h"
 
 constexpr int MIB = 1 << 20;
 constexpr int ABSENT = STORY_HOUR_MS;

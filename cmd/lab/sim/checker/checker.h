@@ -186,8 +186,6 @@ enum checker_excuse {
     EXCUSES,
 };
 
-const char *checker_excuse_name(enum checker_excuse excuse);
-
 /* The rows of the table in docs/explanation/values.md; 0 for a node that has its values. */
 enum checker_row { ROW_READY, ROW_NEW, ROW_CATCHING_UP, ROW_CUT_OFF, ROW_OUT, ROWS };
 
@@ -336,19 +334,6 @@ void checker_acted(struct checker *checker, unsigned node, struct checker_standi
 void checker_set_keeps_all(struct checker *checker, unsigned node, bool keeps_all);
 void checker_exported(struct checker *checker, unsigned node);
 
-/* Adds the rogue, which is no node of the world, and may lie. It has a number like a node. */
-void checker_add_liar(struct checker *checker, unsigned node,
-                      const struct gossip_identity *identity);
-
-/* The rogue has opened this epoch. Returns the author's number. */
-uint32_t checker_opened(struct checker *checker, unsigned node, const uint8_t id[GOSSIP_ID_SIZE],
-                        const uint8_t epoch[GOSSIP_EPOCH_SIZE]);
-
-/* The rogue has written an event after the event before; HISTORY_NONE: it is the author's first.
- * The event depends only on the earlier events of its author. Returns the event's number. */
-uint32_t checker_wrote(struct checker *checker, uint32_t author, uint32_t before,
-                       const struct gossip_event_record *record);
-
 void checker_set_time(struct checker *checker, uint64_t time_ms);
 
 /* What was done to a disk since the node's last process. */
@@ -419,12 +404,6 @@ void checker_set_running(struct checker *checker, unsigned node, uint64_t runnin
 /* A pause is over. What the node reads first was sent long ago, and is no news. */
 void checker_resumed(struct checker *checker, unsigned number, uint64_t time_ms);
 
-/* The rogue has left the value with this dot out of a floor. */
-void checker_withheld(struct checker *checker, const uint8_t id[GOSSIP_ID_SIZE], uint64_t seq);
-
-/* The rogue has claimed to have the events of this node. */
-void checker_note_false_receipt(struct checker *checker, unsigned node);
-
 /* Checks who has left and who has the newest events, as the node shows it. */
 void checker_ask_members(struct checker *checker, unsigned node, struct gossip *gossip);
 
@@ -479,19 +458,10 @@ void checker_ask(struct checker *checker, unsigned node, struct gossip *gossip);
 /* Lets the node verify all that it holds: hashes, seals and contexts. */
 void checker_verify(struct checker *checker, unsigned node, struct gossip *gossip);
 
-/* Checks the order of a node's log: it has every event once, and always goes on with the least
- * stamp and author among the events whose causes were shown. */
-void checker_read_log(struct checker *checker, unsigned node, struct gossip *gossip);
-
 /* Whether these nodes agree. They must hold the same chain of every author, as far as it counts,
  * and have cut it at the same seq. They must hold all of it, unless a disk of its author was set
  * back or its key was evicted. */
 bool checker_agree(const struct checker *checker, const unsigned *nodes, size_t count);
-
-/* Whether a fork below a floor explains that these nodes do not agree. is_noticed: at least two of
- * them show a gap that lasts. Notes the excuse. */
-bool checker_excuse_apart(struct checker *checker, const unsigned *nodes, size_t count,
-                          bool is_noticed);
 
 /* The end check, for the nodes that remain, once they agree. Of all puts that one of them has had,
  * node must show those that no writer has seen, and no others. Returns the node's error, if any. */
@@ -507,10 +477,6 @@ bool checker_is_known(const struct checker *checker, unsigned member);
 
 /* Whether any dot has two contents. */
 bool checker_has_fork(const struct checker *checker);
-
-/* Call this when these nodes agree. Checks events behind the cut of a fork that one of the nodes
- * holds, and one that can still write has written: each must have been written again, once. */
-void checker_reissues(struct checker *checker, const unsigned *nodes, size_t count);
 
 /* Reports a violation that the caller has seen. Only the first one counts. One of health, readiness
  * or traffic is deferred: the run goes on, so that its data is still judged. */

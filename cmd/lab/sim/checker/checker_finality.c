@@ -417,21 +417,3 @@ int checker_finality(struct checker *checker, const unsigned *nodes, size_t coun
     event_set_clear(&ending.shown_issues);
     return error;
 }
-
-const char *checker_excuse_name(enum checker_excuse excuse)
-{
-    static const char *const names[EXCUSES] = {
-        [EXCUSE_EVICTION] = "taken back by an eviction",
-        [EXCUSE_UNTOLD] = "fork, a value is back",
-        [EXCUSE_MISJUDGED] = "fork, judged wrongly",
-        [EXCUSE_OWNER_GONE] = "fork, its owner is gone",
-        [EXCUSE_HASH] = "fork, a hash was pruned",
-        [EXCUSE_SPLIT] = "split, a write is lost",
-        [EXCUSE_APART] = "split, nodes stay apart",
-        [EXCUSE_LIAR] = "a member lies",
-        [EXCUSE_DAMAGED] = "value lost to bad bits",
-        [EXCUSE_LIMITED] = "a peer is limited",
-    };
-
-    return names[excuse];
-}

@@ -466,15 +466,6 @@ void checker_committed(struct checker *checker, unsigned number, const struct go
 
 /* ---- What the limits of pruning excuse. ---- */
 
-void checker_withheld(struct checker *checker, const uint8_t id[GOSSIP_ID_SIZE], uint64_t seq)
-{
-    struct history *history = &checker->history;
-
-    for (uint32_t i = history_find(history, history_find_author(history, id), seq);
-         i != HISTORY_NONE; i = history->events[i].other)
-        history->events[i].is_withheld = true;
-}
-
 bool checker_may_lack(const struct checker *checker, unsigned number,
                       const struct history_event *value)
 {
@@ -509,53 +500,6 @@ bool checker_is_fork_buried(const struct checker *checker, uint32_t author)
          i != HISTORY_NONE; i = history->events[i].other) {
         if (history->events[i].is_pruned)
             return true;
-    }
-    return false;
-}
-
-/* Whether a has pruned where its chain of author parts from that of b, and b cannot take the floor
- * of a, because its own branch is not shorter. */
-static bool is_apart(const struct node_record *a, const struct node_record *b, uint32_t author)
-{
-    uint64_t floor = checker_counted(counts_get(&a->floors, author), counts_get(&a->cuts, author));
-
-    return checker_have(b, author) >= floor &&
-           checker_held_event(a, author, floor) != checker_held_event(b, author, floor);
-}
-
-/* The same, and a has pruned the event before the author's cut. So it cannot notice. */
-static bool is_apart_unnoticed(const struct node_record *a, const struct node_record *b,
-                               uint32_t author)
-{
-    return checker_is_cut(a, author, counts_get(&a->floors, author)) && is_apart(a, b, author);
-}
-
-void checker_note_false_receipt(struct checker *checker, unsigned node)
-{
-    for (size_t i = 0; i < checker->history.author_count; i++) {
-        struct history_author *author = &checker->history.authors[i];
-
-        author->has_false_receipt |= author->node == node && author->fork != 0;
-    }
-}
-
-/* A member that lies can confirm a branch that it does not have. The owner then keeps that branch.
- */
-bool checker_excuse_apart(struct checker *checker, const unsigned *nodes, size_t count,
-                          bool is_noticed)
-{
-    for (uint32_t author = 0; author < checker->history.author_count; author++) {
-        for (size_t i = 0; i < count * count; i++) {
-            if (!(is_noticed ? is_apart : is_apart_unnoticed)(
-                    &checker->nodes[nodes[i / count]], &checker->nodes[nodes[i % count]], author) ||
-                !(checker_is_split(checker, author) || (is_noticed && checker->has_liar)))
-                continue;
-            checker->stats.excuses[checker_is_split(checker, author) ? EXCUSE_APART : EXCUSE_LIAR] =
-                true;
-            checker->history.authors[author].is_unmended =
-                checker->history.authors[author].has_false_receipt;
-            return true;
-        }
     }
     return false;
 }

@@ -847,14 +847,6 @@ static bool ask(struct world_node *node, const struct gossip_publication *public
     return error >= 0;
 }
 
-bool world_publish(struct world *world, unsigned number, const void *payload, size_t size)
-{
-    const struct gossip_publication publication = {
-        .size = sizeof(publication), .data = payload, .data_size = size};
-
-    return world_publish_with(world, number, &publication);
-}
-
 bool world_publish_with(struct world *world, unsigned number,
                         const struct gossip_publication *publication)
 {
@@ -942,14 +934,4 @@ int world_tell_with(struct world *world, unsigned number,
             world_run(world, 1);
     }
     return node->last_result.error;
-}
-
-uint64_t world_tell(struct world *world, unsigned number, const char *text)
-{
-    const struct gossip_publication publication = {
-        .size = sizeof(publication), .data = text, .data_size = strlen(text)};
-
-    if (world_tell_with(world, number, &publication) < 0)
-        return 0;
-    return world->nodes[number].last_result.dot.seq;
 }

@@ -242,10 +242,7 @@ bool world_agrees(struct world *world);
 bool world_in_step(struct world *world);
 
 /* Asks node to publish. The result comes as time passes. False if node is down or accepts no more.
- */
-bool world_publish(struct world *world, unsigned node, const void *payload, size_t size);
-
-/* The same for a put, a delete, or an event with a cursor. Everything is copied. */
+ * Everything is copied. */
 bool world_publish_with(struct world *world, unsigned node,
                         const struct gossip_publication *publication);
 
@@ -255,11 +252,8 @@ struct gossip_result world_last_result(const struct world *world, unsigned node)
 /* How many publications of node have no result yet. */
 size_t world_asked(const struct world *world, unsigned node);
 
-/* Publishes text and waits for the result. Time passes only if node has just started and still asks
- * its peers. Returns the seq; 0 if node is not up or has refused the event. */
-uint64_t world_tell(struct world *world, unsigned node, const char *text);
-
-/* The same for any publication. Returns the error of its result; STOPPED if there is no result. */
+/* Publishes and waits for the result. Time passes only if node has just started and still asks its
+ * peers. Returns the error of the result; STOPPED if there is none. */
 int world_tell_with(struct world *world, unsigned node,
                     const struct gossip_publication *publication);
 
@@ -269,11 +263,6 @@ int world_tell_with(struct world *world, unsigned node,
 bool world_read(struct world *world, unsigned node, const struct gossip_query *query,
                 char **ret_context);
 
-/* Read the context of a key, and the cursor of the node's program. The caller frees them. NULL
- * where world_read() returns false. */
-char *world_context(struct world *world, unsigned node, const char *key);
-char *world_cursor(struct world *world, unsigned node);
-
 /* Writes the key with this number, and returns it. Some keys begin with others, some are not ASCII,
  * and some are as long as a key can be. */
 const char *world_key(unsigned number, char ret_key[GOSSIP_VALUE_KEY_MAX + 1]);
@@ -281,12 +270,6 @@ const char *world_key(unsigned number, char ret_key[GOSSIP_VALUE_KEY_MAX + 1]);
 /* Reads a counter as world_read() reads values. *ret_error gets that of gossip_sum(). */
 bool world_read_sum(struct world *world, unsigned node, const char *key, int64_t *ret_sum,
                     int *ret_error);
-
-/* Holds the node's count of keys, and its list of conflicts, against its values. */
-void world_check_census(struct world *world, unsigned node);
-
-/* Reads all keys at every node that is up. Time passes if a node still lists its keys. */
-void world_read_all(struct world *world);
 
 /* The end check of checker_finality(), at each node that takes part. Call it when they agree. */
 void world_judge_finality(struct world *world);
@@ -353,8 +336,6 @@ void world_reboot(struct world *world, unsigned node);
 void world_kill(struct world *world, unsigned node, enum virtual_damage damage);
 void world_stop(struct world *world, unsigned node); /* Ends the process cleanly. */
 void world_start(struct world *world, unsigned node);
-void world_opt_out(struct world *world, unsigned node); /* GOSSIP_NEVER_RESTORED, likewise. */
-void world_set_single_copy(struct world *world, unsigned node); /* From its next start on. */
 void world_pause(struct world *world, unsigned node);
 void world_resume(struct world *world, unsigned node);
 
@@ -373,10 +354,6 @@ bool world_kill_at_work(struct world *world, unsigned node, uint64_t operation,
  * 1 with the next one. count 0: none fail any more. */
 void world_fail_disk(struct world *world, unsigned node, enum virtual_operation operation,
                      uint64_t number, uint64_t count);
-
-/* From now on every save of node fails with this error (FULL, IO or NOMEM) and saves nothing, with
- * either store. GOSSIP_OK: saves work again. */
-void world_fail_saves(struct world *world, unsigned node, int error);
 
 /* Sets how much room is left on the disk; UINT64_MAX: there is no limit. */
 void world_fill_disk(struct world *world, unsigned node, uint64_t bytes);
@@ -415,14 +392,8 @@ unsigned world_clone(struct world *world, unsigned node);
 void world_put_copies_away(struct world *world);
 bool world_is_retired(const struct world *world, unsigned node); /* Or a clone that was put away. */
 
-/* Whether all other nodes are up. */
-bool world_is_all_up(const struct world *world);
-
 /* From its next start on, node also joins other. At most 8 times for a node. */
 void world_introduce(struct world *world, unsigned node, unsigned other);
-
-/* Gives node another address. If node runs, it does not notice, as behind a router that forgets. */
-void world_move(struct world *world, unsigned node);
 
 /* The machine of node gets another IP address, and its name follows. A process of world_configure()
  * notices that. */
@@ -440,10 +411,6 @@ void world_keep_inviter(struct world *world, unsigned node, unsigned inviter,
 /* As virtual_network_set_nat(). */
 void world_set_nat(struct world *world, unsigned node, uint32_t timeout_ms);
 
-/* Evicts the key of node with the cluster's key, and tells the node told. lot decides from which
- * events on the key's authors no longer count. False if told cannot be told now. */
-bool world_evict(struct world *world, unsigned node, unsigned told, uint64_t lot);
-
 /* Evicts the key of node by gossip_evict() at the node told. False if that is refused. */
 bool world_evict_by(struct world *world, unsigned node, unsigned told);
 
@@ -457,20 +424,14 @@ bool world_renew(struct world *world, unsigned told);
 bool world_admit(struct world *world, unsigned node, unsigned told);
 bool world_take_floor(struct world *world, unsigned giver, unsigned told);
 
-/* As world_renew(), but first repeats the renewals that told lacks, as the command does. */
-bool world_renew_again(struct world *world, unsigned told);
-
 /* Whether it was evicted or removed. */
 bool world_is_evicted(const struct world *world, unsigned node);
 
-/* Asks node to leave, like world_publish(). The node runs on until it is stopped. */
+/* Asks node to leave, like world_publish_with(). The node runs on until it is stopped. */
 bool world_leave(struct world *world, unsigned node);
 
 /* Whether node, when it last ran, knew that it has left. */
 bool world_has_left(const struct world *world, unsigned node);
-
-/* Stops node for good. Events that only this node has are lost. */
-void world_retire(struct world *world, unsigned node);
 
 /* Calls gossip_members_ask() at node, if it is up. The answers come as time passes. */
 void world_ask_members(struct world *world, unsigned node);
@@ -484,21 +445,6 @@ void world_look(struct world *world, unsigned node);
 int world_prune(struct world *world, unsigned node, const struct gossip_retention *retention,
                 struct gossip_pruned *ret_pruned);
 
-/* From now on all processes of node prune when they run, at most every so many ms. retention is
- * copied; NULL: they do not. */
-void world_keep(struct world *world, unsigned node, const struct gossip_retention *retention,
-                uint64_t every_ms);
-
-/* Sets the store_max of all nodes, from their next start on. */
-void world_set_limit(struct world *world, uint64_t bytes);
-
-/* From now on, files beside the store of node take so much of its limit, but no room on its disk.
- */
-void world_set_other_files(struct world *world, unsigned node, uint64_t bytes);
-
-/* Multiplies the store_max of all nodes, from their next start on. */
-void world_raise_limit(struct world *world, unsigned factor);
-
 /* Whether all members that are up show the same values. False if one cannot answer now. */
 bool world_values_agree(struct world *world);
 
@@ -508,25 +454,6 @@ bool world_values_differ(struct world *world, unsigned first, unsigned second);
 /* Whether node is up, has not left and was not evicted. */
 bool world_takes_part(const struct world *world, unsigned node);
 unsigned world_members_up(const struct world *world); /* How many do. */
-
-/* Tells every node that is up of every eviction: the node that was told first may have lost it. */
-void world_tell_evictions(struct world *world);
-void world_tell_evictions_to(struct world *world, unsigned node);
-
-/* Add a node, and the first also starts it. UINT_MAX if there are nodes_max nodes. */
-unsigned world_add(struct world *world);
-unsigned world_add_stopped(struct world *world);
-
-/* Links: world_cut() cuts one direction, and world_mend() resets it to the default. world_split()
- * makes two parts. world_heal() undoes all cuts and splits. */
-void world_cut(struct world *world, unsigned from, unsigned to);
-void world_mend(struct world *world, unsigned from, unsigned to);
-void world_split(struct world *world, unsigned first_of_second_part);
-void world_heal(struct world *world);
-
-/* world_isolate() cuts node off from all others until world_rejoin(), whatever heals before. */
-void world_isolate(struct world *world, unsigned node);
-void world_rejoin(struct world *world, unsigned node);
 
 /* Examines the store of every node that is up, now. */
 void world_examine(struct world *world);

@@ -37,15 +37,6 @@ bool world_is_retired(const struct world *world, unsigned node)
     return world->nodes[node].is_retired;
 }
 
-bool world_is_all_up(const struct world *world)
-{
-    for (unsigned i = 0; i < world->count; i++) {
-        if (world->nodes[i].state != WORLD_UP && !world->nodes[i].is_retired)
-            return false;
-    }
-    return true;
-}
-
 /* What the root of a digest covers, before it is keyed. */
 struct fingerprint {
     uint8_t trie[GOSSIP_HASH_SIZE];

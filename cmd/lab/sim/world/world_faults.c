@@ -1,4 +1,4 @@
-/* Faults and changes of disks, addresses and links. */
+/* Faults and changes of disks and addresses. */
 #include "cmd/lab/sim/world/world_state.h"
 
 #include <assert.h>
@@ -18,8 +18,6 @@ const char *world_damage_name(enum virtual_damage damage)
 {
     return damage_names[damage];
 }
-
-/* ---- Disks. ---- */
 
 void world_crash_at(struct world *world, unsigned number, uint64_t operation,
                     enum virtual_damage damage)
@@ -49,19 +47,6 @@ void world_fail_disk(struct world *world, unsigned number, enum virtual_operatio
     node->faulted |= 1U << operation;
     world_narrate(world, "the disk of n%u will fail: kind %d, number %" PRIu64 ", times %" PRIu64,
                   number + 1, (int)operation, nth, count);
-}
-
-void world_fail_saves(struct world *world, unsigned number, int error)
-{
-    struct world_node *node = &world->nodes[number];
-
-    node->save_error = error;
-    if (error == GOSSIP_OK) {
-        world_narrate(world, "n%u can save again", number + 1);
-        return;
-    }
-    node->save_error_last = error;
-    world_narrate(world, "nothing that n%u saves is saved: %s", number + 1, gossip_strerror(error));
 }
 
 void world_fill_disk(struct world *world, unsigned number, uint64_t bytes)
@@ -279,19 +264,6 @@ void world_introduce(struct world *world, unsigned number, unsigned other)
     node->introduced[node->introduced_count++] = other;
 }
 
-void world_move(struct world *world, unsigned number)
-{
-    struct world_node *node = &world->nodes[number];
-
-    world_take_address(world, node);
-    if (node->transport != nullptr)
-        virtual_network_rebind(world->network, number, &node->address);
-    world->stats.moves++;
-    world_narrate(world, "n%u moves to port %u", number + 1, node->address.port);
-    if (number < JOINS)
-        world_tell_names(world);
-}
-
 struct gossip_address world_next_address(const struct world *world, unsigned number)
 {
     struct gossip_address address = world->nodes[number].address;
@@ -318,83 +290,4 @@ void world_set_nat(struct world *world, unsigned number, uint32_t timeout_ms)
 {
     virtual_network_set_nat(world->network, number, timeout_ms);
     world_narrate(world, "n%u is behind a NAT of %" PRIu32 " ms", number + 1, timeout_ms);
-}
-
-unsigned world_add_stopped(struct world *world)
-{
-    return world->count == world->options.nodes_max ? UINT_MAX
-                                                    : world_add_node(world, nullptr)->number;
-}
-
-unsigned world_add(struct world *world)
-{
-    unsigned number = world_add_stopped(world);
-
-    if (number != UINT_MAX)
-        world_start(world, number);
-    return number;
-}
-
-/* ---- Links. ---- */
-
-void world_cut(struct world *world, unsigned from, unsigned to)
-{
-    struct virtual_link link = virtual_network_link(world->network, from, to);
-
-    link.is_cut = true;
-    if (!virtual_network_set_link(world->network, from, to, &link))
-        abort();
-    world_narrate(world, "nothing passes from n%u to n%u", from + 1, to + 1);
-}
-
-void world_mend(struct world *world, unsigned from, unsigned to)
-{
-    if (!virtual_network_set_link(world->network, from, to, nullptr))
-        abort();
-    world_narrate(world, "the link from n%u to n%u is whole", from + 1, to + 1);
-}
-
-static void set_part(struct world *world, unsigned node, unsigned part)
-{
-    /* world_split() uses parts 0 and 1. */
-    world->nodes[node].part = world->nodes[node].is_apart ? 2 + node : part;
-    virtual_network_set_part(world->network, node, world->nodes[node].part);
-}
-
-void world_split(struct world *world, unsigned first_of_second_part)
-{
-    for (unsigned i = 0; i < world->count; i++)
-        set_part(world, i, i >= first_of_second_part);
-    world_narrate(world, "the network splits before n%u", first_of_second_part + 1);
-}
-
-void world_isolate(struct world *world, unsigned node)
-{
-    world->nodes[node].is_apart = true;
-    set_part(world, node, 0);
-    world_narrate(world, "n%u is apart from all others", node + 1);
-}
-
-void world_rejoin(struct world *world, unsigned node)
-{
-    if (!world->nodes[node].is_apart)
-        return;
-    world->nodes[node].is_apart = false;
-    set_part(world, node, 0);
-    world_narrate(world, "n%u is among the others again", node + 1);
-}
-
-void world_heal(struct world *world)
-{
-    for (unsigned i = 0; i < world->count; i++)
-        set_part(world, i, 0);
-    for (unsigned i = 0; i < world->count; i++) {
-        for (unsigned j = 0; j < world->count; j++) {
-            struct virtual_link link = virtual_network_link(world->network, i, j);
-
-            if (link.is_cut && !virtual_network_set_link(world->network, i, j, nullptr))
-                abort();
-        }
-    }
-    world_narrate(world, "the network is whole");
 }

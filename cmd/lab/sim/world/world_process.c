@@ -75,17 +75,6 @@ static void put_away(struct world_node *node)
     world_narrate(node->world, "n%u was a copy, and is put away", node->number + 1);
 }
 
-void world_retire(struct world *world, unsigned number)
-{
-    struct world_node *node = &world->nodes[number];
-
-    world_stop(world, number);
-    node->is_retired = true;
-    if (world_checker_of(node) != nullptr)
-        checker_put_away(world->checker, number);
-    world_tell_names(world);
-}
-
 void world_put_copies_away(struct world *world)
 {
     for (unsigned i = 0; i < world->count; i++) {
@@ -303,16 +292,6 @@ static size_t pack_least(const struct world *world)
                    (world->options.pack_least < PACK_LEAST && world->stats.starts % 5 == 4)
                ? PACK_LEAST
                : world->options.pack_least;
-}
-
-void world_set_single_copy(struct world *world, unsigned number)
-{
-    world->nodes[number].is_single_copy = true;
-}
-
-void world_opt_out(struct world *world, unsigned number)
-{
-    world->nodes[number].is_never_restored = true;
 }
 
 void world_reboot(struct world *world, unsigned number)

@@ -64,17 +64,6 @@ int world_prune(struct world *world, unsigned number, const struct gossip_retent
     return GOSSIP_OK;
 }
 
-void world_keep(struct world *world, unsigned number, const struct gossip_retention *retention,
-                uint64_t every_ms)
-{
-    struct world_node *node = &world->nodes[number];
-
-    node->retention = retention == nullptr ? (struct gossip_retention){} : *retention;
-    node->prune_every_ms = every_ms;
-    node->prune_ms = 0;
-    world_wake(world, node);
-}
-
 void world_go_on_pruning(struct world_node *node)
 {
     struct gossip_pruned pruned;
@@ -154,22 +143,3 @@ const struct gossip_saver_ops world_saver_ops = {.size = sizeof(world_saver_ops)
                                                  .finish = saver_finish,
                                                  .discard = saver_discard,
                                                  .measure = saver_measure};
-
-void world_set_other_files(struct world *world, unsigned number, uint64_t bytes)
-{
-    if (world->nodes[number].other_files != bytes)
-        world_narrate(world, "other files of n%u take %" PRIu64 " bytes", number + 1, bytes);
-    world->nodes[number].other_files = bytes;
-}
-
-void world_set_limit(struct world *world, uint64_t bytes)
-{
-    world->options.store_max = bytes;
-    world_narrate(world, "all stores get a limit of %" PRIu64 " bytes", bytes);
-}
-
-void world_raise_limit(struct world *world, unsigned factor)
-{
-    world->options.store_max *= factor;
-    world_narrate(world, "the limit of all stores is raised");
-}

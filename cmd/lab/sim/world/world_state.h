@@ -1,7 +1,7 @@
 /*
  * The state of a world, for the files that implement it: world.c (creating, running),
  * world_agreement.c, world_age.c (counts that do not begin at 1), world_clock.c, world_process.c
- * (starts and ends), world_faults.c (disks, addresses and links), world_evictions.c, world_flips.c
+ * (starts and ends), world_faults.c (disks and addresses), world_evictions.c, world_flips.c
  * (flipped bits, and the repair), world_forget.c, world_program.c, world_retention.c (pruning),
  * world_server.c (what `gossip node` does around the library), world_values.c (reads) and
  * world_watch.c (what nodes save and send).
@@ -198,9 +198,6 @@ struct cursor_forms {
     struct token brief;
 };
 
-/* Tries earlier short cursors at node, and keeps one for this long cursor. Errors of its store. */
-int world_check_cursors(struct world_node *node, const char *cursor);
-
 struct world {
     struct cursor_forms cursors[WORLD_CURSORS];
     struct world_options options;
@@ -276,6 +273,12 @@ static inline struct checker_standing world_standing(const struct world_node *no
                                      .hears_peer = readiness_judges_from_ms(core) == UINT64_MAX,
                                      .had_peer = node->gossip->conditions.judged_ms == UINT64_MAX,
                                      .running_ms = core->now_ms - core->lasting.start.ms};
+}
+
+/* Whether the node is between two runs. A node that waits for its disk is in the middle of one. */
+static inline bool world_can_be_told(const struct world_node *node)
+{
+    return node->state == WORLD_UP && !virtual_network_is_held(node->world->network, node->number);
 }
 
 /* Adds a node, which is down. identity is lent; NULL: the node gets a new one. */

@@ -1,4 +1,4 @@
-/* A node's program reads values and cursors, and the checker compares them with its record. */
+/* A node's program reads values, and the checker compares them with its record. */
 #include "cmd/lab/sim/world/world_state.h"
 
 #include <stdio.h>
@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "cmd/lab/base/allocate.h"
-#include "gossip/library/reads/census.h"
 #include "gossip/library/service.h"
 
 /* A node that was told something since its last run has not saved it, so the checker cannot know
@@ -61,32 +60,6 @@ bool world_read(struct world *world, unsigned number, const struct gossip_query 
     return world_end_read(node, error);
 }
 
-char *world_context(struct world *world, unsigned number, const char *key)
-{
-    const struct gossip_query query = {.size = sizeof(query), .key = key};
-    char *context = nullptr;
-
-    return world_read(world, number, &query, &context) ? context : nullptr;
-}
-
-char *world_cursor(struct world *world, unsigned number)
-{
-    struct world_node *node = &world->nodes[number];
-    char *cursor;
-    int error;
-
-    if (!world_can_read(node) || !world_end_read(node, gossip_cursor(node->gossip, &cursor)))
-        return nullptr;
-    if (world_checker_of(node) == nullptr)
-        return cursor;
-    checker_read_cursor(world->checker, number, cursor);
-    error = world_check_cursors(node, cursor);
-    if (error >= 0 || world_end_read(node, error))
-        return cursor;
-    free(cursor);
-    return nullptr;
-}
-
 bool world_read_sum(struct world *world, unsigned number, const char *key, int64_t *ret_sum,
                     int *ret_error)
 {
@@ -106,67 +79,6 @@ bool world_read_sum(struct world *world, unsigned number, const char *key, int64
         (*ret_error >= 0 || *ret_error == GOSSIP_ERR_STALE))
         checker_read_sum(world->checker, number, key, *ret_error, *ret_sum);
     return world_end_read(node, error);
-}
-
-/* Counts the keys, those with several values, and those with one beside a delete. */
-static int count_listed(struct gossip *gossip, uint64_t conflicts, uint64_t counts[3])
-{
-    struct gossip_listing_query query = {
-        .size = sizeof(query), .conflicts = conflicts, .partial = true};
-    struct gossip_listed listed = {.size = sizeof(listed)};
-    struct gossip_listing *listing = nullptr;
-    int found;
-
-    query.with_values = conflicts == 0; /* So that it takes none of the short cuts of the census. */
-    found = gossip_listing_open(gossip, &query, &listing);
-    while (listing != nullptr &&
-           ((found = gossip_listing_next(listing, &listed)) > 0 || found == GOSSIP_ERR_INDEXING)) {
-        counts[0] += found > 0;
-        counts[1] += found > 0 && listed.count > 1;
-        counts[2] += found > 0 && listed.conflict == GOSSIP_CONFLICT_DELETE;
-    }
-    gossip_listing_close(listing);
-    return found;
-}
-
-void world_check_census(struct world *world, unsigned number)
-{
-    struct world_node *node = &world->nodes[number];
-    const struct census_count *count;
-    uint64_t all[3] = {};
-    uint64_t known[3] = {};
-    int error;
-
-    if (!world_can_read(node) || node->gossip->is_saving || world_checker_of(node) == nullptr)
-        return;
-    error = count_listed(node->gossip, 0, all);
-    while (error >= 0 && !census_is_current(node->gossip))
-        error = census_work(node->gossip);
-    if (error >= 0)
-        error = count_listed(node->gossip, GOSSIP_CONFLICT_ANY, known);
-    count = error < 0 ? nullptr : census_last(node->gossip);
-    if (count != nullptr && (count->keys != all[0] || count->conflicts != all[1] ||
-                             known[1] != all[1] || known[2] != all[2]))
-        checker_report(world->checker, INVARIANT_VALUES,
-                       "n%u counts or lists other keys or conflicts than it has", number + 1);
-    world_end_read(node, error);
-}
-
-void world_read_all(struct world *world)
-{
-    constexpr int PATIENCE_MS = 1000;
-    static const struct gossip_query all = {
-        .size = sizeof(all), .key = "", .match = GOSSIP_MATCH_PREFIX, .with_deletes = true};
-
-    for (unsigned i = 0; i < world->count; i++) {
-        if (world->nodes[i].state != WORLD_UP || world_checker_of(&world->nodes[i]) == nullptr ||
-            world_read(world, i, &all, nullptr))
-            continue;
-        world_run(world, PATIENCE_MS);
-        if (!world_read(world, i, &all, nullptr))
-            checker_report(world->checker, INVARIANT_VALUES,
-                           "n%u still shows no values after %d ms", i + 1, PATIENCE_MS);
-    }
 }
 
 static bool trace_values(struct world_node *node, struct trace *trace)

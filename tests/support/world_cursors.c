@@ -1,10 +1,11 @@
 /* Holds short cursors against their long forms: at other nodes, later, and however few the authors.
  */
-#include "cmd/lab/sim/world/world_state.h"
+#include "tests/support/worlds.h"
 
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/lab/sim/world/world_state.h"
 #include "gossip/library/service.h"
 #include "gossip/members/short_token.h"
 
@@ -34,7 +35,8 @@ static int compare(struct world_node *node, const struct cursor_forms *forms, bo
     return GOSSIP_OK;
 }
 
-int world_check_cursors(struct world_node *node, const char *cursor)
+/* Tries earlier short cursors at node, and keeps one for this long cursor. Errors of its store. */
+static int check_cursors(struct world_node *node, const char *cursor)
 {
     const uint8_t *cluster = gossip_identity_cluster(node->identity);
     struct world *world = node->world;
@@ -57,4 +59,22 @@ int world_check_cursors(struct world_node *node, const char *cursor)
         error = compare(node, own, true);
     free(text);
     return error == GOSSIP_ERR_NOT_FOUND ? GOSSIP_OK : error;
+}
+
+char *world_cursor(struct world *world, unsigned number)
+{
+    struct world_node *node = &world->nodes[number];
+    char *cursor;
+    int error;
+
+    if (!world_can_read(node) || !world_end_read(node, gossip_cursor(node->gossip, &cursor)))
+        return nullptr;
+    if (world_checker_of(node) == nullptr)
+        return cursor;
+    checker_read_cursor(world->checker, number, cursor);
+    error = check_cursors(node, cursor);
+    if (error >= 0 || world_end_read(node, error))
+        return cursor;
+    free(cursor);
+    return nullptr;
 }
