@@ -842,14 +842,14 @@ static void test_result_of_no_event(void **)
 
 static void test_names(void **)
 {
-    for (enum invariant i = INVARIANT_NO_REUSE; i < INVARIANTS; i++) {
-        assert_int_equal(invariant_from_name(invariant_name(i)), i);
-        assert_int_equal(invariant_from_name(invariant_letter(i)), i);
+    for (enum invariant i = INVARIANT_NONE; i < INVARIANTS; i++) {
+        for (enum invariant j = INVARIANT_NONE; j < i; j++) {
+            assert_string_not_equal(invariant_name(i), invariant_name(j));
+            assert_string_not_equal(invariant_letter(i), invariant_letter(j));
+        }
     }
-    assert_int_equal(invariant_from_name("I2"), INVARIANT_DURABLE);
-    assert_int_equal(invariant_from_name("order"), INVARIANT_ORDER);
-    assert_int_equal(invariant_from_name("none"), INVARIANT_NONE);
-    assert_int_equal(invariant_from_name(""), INVARIANT_NONE);
+    assert_string_equal(invariant_letter(INVARIANT_DURABLE), "I2");
+    assert_string_equal(invariant_name(INVARIANT_ORDER), "order");
 }
 
 int main(void)

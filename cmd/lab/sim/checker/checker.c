@@ -51,15 +51,6 @@ const char *invariant_letter(enum invariant invariant)
     return names[invariant].letter;
 }
 
-enum invariant invariant_from_name(const char *name)
-{
-    for (enum invariant i = INVARIANT_NO_REUSE; i < INVARIANTS; i++) {
-        if (strcmp(name, names[i].name) == 0 || strcmp(name, names[i].letter) == 0)
-            return i;
-    }
-    return INVARIANT_NONE;
-}
-
 struct checker *checker_create(const struct gossip_crypto *crypto, uint64_t seed, unsigned node_max)
 {
     struct checker *checker = room_new(sizeof(*checker));

@@ -132,9 +132,6 @@ enum invariant {
 const char *invariant_name(enum invariant invariant);
 const char *invariant_letter(enum invariant invariant);
 
-/* Takes a name or a letter; INVARIANT_NONE if it is neither. */
-enum invariant invariant_from_name(const char *name);
-
 constexpr int WITNESS_MAX = 8192;
 
 struct violation {

@@ -155,7 +155,7 @@ static void copy_access(struct play *play, const struct deed *clone)
         if (statement_of(play, setting)->kind != STATEMENT_ACCESS ||
             node_set_is_empty(node_set_common(setting->nodes, clone->nodes)))
             continue;
-        setting->nodes = node_set_union(setting->nodes, node_set_of(copy));
+        node_set_add(&setting->nodes, copy);
         play_at_node(play, statement_of(play, setting), copy);
     }
 }

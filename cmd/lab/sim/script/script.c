@@ -38,11 +38,6 @@ const char *const choice_words[CHOICES] = {
     [GOSSIP_CHOOSE_MOST_RELIABLE] = "most-reliable",
 };
 
-const char *choice_word(enum gossip_peer_choice choice)
-{
-    return choice_words[choice];
-}
-
 const char *statement_name(enum statement_kind kind)
 {
     return statement_rows[kind].name;

@@ -404,7 +404,6 @@ struct script {
 /* The words of the language, such as "kill" or "before"; never NULL. */
 const char *statement_name(enum statement_kind kind);
 const char *relation_word(enum script_relation relation);
-const char *choice_word(enum gossip_peer_choice choice);
 const char *member_word(enum script_member member);
 enum script_member member_of_word(const char *word); /* Any other word: MEMBER_UNKNOWN. */
 

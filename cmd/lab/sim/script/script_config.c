@@ -29,7 +29,7 @@ static void add_short_form(const struct script *script, const struct statement *
     else if (kind == STATEMENT_FANOUT)
         text_print(text, "fanout = %" PRIu64 "\n", statement->number);
     else if (kind == STATEMENT_CHOICE)
-        text_print(text, "choice = %s\n", choice_word(statement->choice));
+        text_print(text, "choice = %s\n", choice_words[statement->choice]);
     else if (kind == STATEMENT_KEEP && keep->size > 0)
         text_print(text, "keep = %" PRIu64 "%s\n",
                    keep->keep_ms + keep->keep_bytes + keep->keep_events,
