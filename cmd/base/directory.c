@@ -38,6 +38,11 @@ struct file_path directory_path(const struct directory *directory, const char *n
     return path;
 }
 
+bool directory_holds(const char *path, const char *name)
+{
+    return access(directory_path(&(struct directory){.path = path}, name).text, F_OK) == 0;
+}
+
 void directory_address(const struct directory *directory, const char *name,
                        struct sockaddr_un *ret_address, socklen_t *ret_size)
 {
@@ -67,11 +72,6 @@ struct file_system *directory_files(const struct directory *directory)
 int directory_create(const struct directory *directory, const char *name)
 {
     return new_file_create(directory->descriptor, directory->owner, name);
-}
-
-bool directory_rename(const struct directory *directory, const char *from, const char *to)
-{
-    return new_file_rename(directory->descriptor, from, to);
 }
 
 bool directory_replace(const struct directory *directory, const char *name, const void *data,

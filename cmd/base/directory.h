@@ -32,6 +32,9 @@ struct file_path {
 };
 struct file_path directory_path(const struct directory *directory, const char *name);
 
+/* Whether the directory at path, which need not be open, has a file called name. */
+bool directory_holds(const char *path, const char *name);
+
 /* The address of a Unix socket in the directory. Such addresses have room for 107 bytes of path; if
  * the path is longer, the address uses /proc/self/fd. */
 void directory_address(const struct directory *directory, const char *name,
@@ -43,9 +46,6 @@ struct file_system *directory_files(const struct directory *directory);
 
 /* Creates the file name with mode 0600; it must not exist. Returns what open() returns. */
 int directory_create(const struct directory *directory, const char *name);
-
-/* Renames a file, but never replaces another one. On failure returns false, see errno. */
-bool directory_rename(const struct directory *directory, const char *from, const char *to);
 
 /* Writes a file with data[size], mode 0600, durably, in the place of any of this name. On failure
  * returns false, see errno. */

@@ -135,24 +135,18 @@ static bool steers_terminal(uint32_t point)
     return false;
 }
 
+/* The bytes whose escape is a backslash and a letter, and these letters. */
+static const char named[] = "\t\n\r\\";
+static const char letters[] = "tnr\\";
+
 static void add_escaped_byte(struct text *text, uint8_t byte)
 {
-    switch (byte) {
-    case '\n':
-        text_add(text, "\\n");
-        break;
-    case '\t':
-        text_add(text, "\\t");
-        break;
-    case '\r':
-        text_add(text, "\\r");
-        break;
-    case '\\':
-        text_add(text, "\\\\");
-        break;
-    default:
+    const char *found = byte != 0 ? strchr(named, byte) : nullptr;
+
+    if (found)
+        text_add_bytes(text, (char[]){'\\', letters[found - named]}, 2);
+    else
         text_print(text, "\\x%02x", byte);
-    }
 }
 
 void text_add_escaped(struct text *text, const void *data, size_t size, enum text_escape escape)
@@ -185,7 +179,6 @@ void text_add_escaped(struct text *text, const void *data, size_t size, enum tex
 
 bool text_unescape(char *field, char *end, size_t *ret_size)
 {
-    static const char letters[] = "tnr\\";
     char *first = memchr(field, '\\', (size_t)(end - field));
     char *out = first ? first : end;
 
@@ -194,7 +187,7 @@ bool text_unescape(char *field, char *end, size_t *ret_size)
         uint8_t byte = (uint8_t)*at;
 
         if (byte == '\\' && at[1] && strchr(letters, at[1]))
-            byte = (uint8_t)"\t\n\r\\"[strchr(letters, *++at) - letters];
+            byte = (uint8_t)named[strchr(letters, *++at) - letters];
         else if (byte == '\\' && end - at > 3 && at[1] == 'x' &&
                  hex_read((char[]){(char)tolower((uint8_t)at[2]), (char)tolower((uint8_t)at[3])}, 1,
                           &byte))

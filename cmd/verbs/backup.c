@@ -40,8 +40,7 @@ static enum exit_code find_path(const char *file, struct text *ret_path)
     text_add(ret_path, file);
     if (!ret_path->failed)
         return EXIT_OK;
-    complain("no memory for a path; free some and try again");
-    return EXIT_MEMORY;
+    return complain_of_memory("no memory for a path");
 }
 
 /* Starts a backup in a running node and waits until it is complete. Returns EXIT_NO_NODE,
@@ -83,17 +82,15 @@ static enum exit_code back_up_running(const char *directory, const char *path)
  * error if the read fails, for example because the node's key is gone. */
 static void tell_if_incomplete(const char *directory)
 {
-    struct text answer = {};
     struct explanation ignored;
 
     (void)ask(&(struct ask){.method = "GET",
                             .path = "/v1/log",
                             .arguments = {{"limit", "1"}},
                             .files = true,
-                            .answer = &answer,
+                            .drops_answer = true,
                             .explanation = &ignored},
               directory);
-    text_clear(&answer);
 }
 
 static enum exit_code back_up_stopped(const char *name, const char *path)
@@ -110,12 +107,6 @@ static enum exit_code back_up_stopped(const char *name, const char *path)
     directory_close(&directory);
     if (code != EXIT_OK)
         return code;
-    if ((store->ops->abilities & GOSSIP_STORE_BACKUP) == 0) {
-        complain("backup: this store cannot make backups; copy its files while the node is "
-                 "stopped");
-        store->ops->close(store);
-        return EXIT_NO;
-    }
     result = store->ops->backup_begin(store, path);
     while (result == 0)
         result = store->ops->backup_step(store);
@@ -172,7 +163,7 @@ static enum exit_code fetch_backup(const char *directory, struct output *output)
         code = complain_of_system("cannot take", copy.path, "remove it");
     pipe_copy_end(&copy);
     text_clear(&path);
-    return code == EXIT_OK ? input_copy("-", output) : code;
+    return code == EXIT_OK ? input_copy_if("-", "", output) : code;
 }
 
 /* A node in a container, or with a private /tmp, has other files than we do. It never replaces a

@@ -48,7 +48,7 @@ static enum exit_code run(struct command_line *line)
     code = directory_open(line->directory, EXIT_CONFIGURATION, &directory);
     if (code != EXIT_OK)
         return code;
-    code = files_open(&directory, nullptr, &files);
+    code = files_open(&directory, &files);
     if (code == EXIT_OK) {
         code = compact(line, &files);
         files_close(&files);

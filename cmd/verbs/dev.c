@@ -72,7 +72,8 @@ static enum exit_code init_node(struct dev *dev, unsigned index)
 
     snprintf(name, sizeof(name), "n%u", index + 1);
     snprintf(cluster, sizeof(cluster), "%s/cluster.key", dev->nodes[0].directory);
-    return child_init("dev", node->directory, name, index ? cluster : nullptr, node->log);
+    return child_init_with(nullptr, "dev", node->directory, name, index ? cluster : nullptr,
+                           node->log);
 }
 
 /* Finds the node's address in its log. Returns false if it is not there yet. */

@@ -28,18 +28,16 @@ struct evict_options {
  * nodes have, if possible. */
 static void get_in_step(const char *directory)
 {
-    struct text answer = {};
     enum exit_code code =
         ask(&(struct ask){.method = "GET",
                           .path = "/v1/wait",
                           .arguments = {{"for", "in-step"}, {"timeout_ms", "10000"}},
-                          .answer = &answer,
+                          .drops_answer = true,
                           .patience_ms = STEP_MS + GRACE_MS},
             directory);
 
     if (code == EXIT_TIMED_OUT)
         complain("evict: not in step yet; the events that this node has will count");
-    text_clear(&answer);
 }
 
 static enum exit_code evict(const struct command_line *line, const struct evict_options *options,

@@ -7,6 +7,7 @@
 #include "cmd/base/console/complain.h"
 #include "cmd/base/console/output.h"
 #include "cmd/verbs/common/keyed.h"
+#include "cmd/verbs/parts/merging.h"
 
 static enum exit_code print_all(const struct json_values *values)
 {
@@ -52,19 +53,12 @@ static enum exit_code complain_of_conflict(const struct command_line *line, cons
     return EXIT_CONFLICT;
 }
 
-static bool are_equal(const struct json_values *values)
-{
-    for (size_t i = 1; i < values->count; i++)
-        if (values->items[i].size != values->items[0].size ||
-            memcmp(values->items[i].data, values->items[0].data, values->items[0].size) != 0)
-            return false;
-    return values->count > 0;
-}
-
 static enum exit_code show(const struct command_line *line, const char *key, const char *backup,
                            struct text *answer, const struct json_values *values)
 {
-    bool is_one = line->json ? values->count == 1 : are_equal(values);
+    bool are_equal =
+        values->count > 0 && merging_repeats(values, values->items->data, values->items->size);
+    bool is_one = line->json ? values->count == 1 : are_equal;
     enum exit_code code;
 
     if (line->json)
@@ -173,7 +167,8 @@ static enum exit_code run_get(struct command_line *line)
     if (options.history)
         return show_history(line, options.question);
     ask_add_number(&options.question, "newest", options.newest);
-    code = keyed_get(options.question, line->directory, line->arguments[0], &answer, &values);
+    options.question.answer = &answer;
+    code = keyed_get(options.question, line->directory, line->arguments[0], &values);
     if (code == EXIT_OK)
         code = show(line, line->arguments[0], options.question.backup, &answer, &values);
     json_values_clear(&values);

@@ -15,6 +15,7 @@
 #include "cmd/base/console/output.h"
 #include "cmd/base/directory.h"
 #include "cmd/base/text.h"
+#include "cmd/base/text_file.h"
 #include "cmd/server/answers/json.h"
 #include "cmd/server/node/health/advice.h"
 #include "cmd/server/node/health/names.h"
@@ -45,11 +46,8 @@ struct source {
 static int read_source(void *context, void *buffer, size_t size)
 {
     struct source *source = context;
-    ssize_t count;
+    ssize_t count = input_read_some(source->file, buffer, size < 65536 ? size : 65536);
 
-    do
-        count = read(source->file, buffer, size < 65536 ? size : 65536);
-    while (count < 0 && errno == EINTR);
     if (count >= 0)
         return (int)count;
     source->error = errno;
@@ -426,17 +424,18 @@ static enum exit_code import(struct source *source, struct files *files, bool js
 
 static enum exit_code run_import(const struct command_line *line, struct source *source)
 {
-    struct explanation locked;
+    struct explanation failure;
     struct directory directory;
     struct files files;
     enum exit_code code = directory_open(line->directory, EXIT_CONFIGURATION, &directory);
 
     if (code != EXIT_OK)
         return code;
-    code = files_open(&directory, &locked, &files);
-    if (code == EXIT_LOCKED)
-        complain("%s; import works on a stopped node", locked.text);
-    if (code == EXIT_OK) {
+    code = exit_for(files_try(&directory, &failure, &files));
+    if (code != EXIT_OK) {
+        complain("%s%s", failure.text,
+                 code == EXIT_LOCKED ? "; import works on a stopped node" : "");
+    } else {
         code = import(source, &files, line->json);
         files_close(&files);
     }

@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/fsuid.h>
 #include <sys/stat.h>
@@ -88,22 +87,14 @@ static enum exit_code make_parents(const struct command_line *line)
     return EXIT_OK;
 }
 
-static bool has_file(const char *directory, const char *name)
-{
-    char path[PATH_MAX];
-
-    snprintf(path, sizeof(path), "%s/%s", directory, name);
-    return access(path, F_OK) == 0;
-}
-
 static enum exit_code tell(const struct new_node *node, bool json)
 {
     const struct directory *directory = &node->directory;
     struct text text = {};
-    char *cluster_path = directory_file(directory, DIRECTORY_CLUSTER);
+    struct file_path cluster = directory_path(directory, DIRECTORY_CLUSTER);
 
     if (json) {
-        json_made(node->identity, directory->path, node->cluster ? cluster_path : nullptr, &text);
+        json_made(node->identity, directory->path, node->cluster ? cluster.text : nullptr, &text);
         text_add(&text, "\n");
     } else if (node->guest && node->guest->spares_old) {
         text_print(&text,
@@ -123,29 +114,20 @@ static enum exit_code tell(const struct new_node *node, bool json)
         if (node->cluster)
             text_print(&text,
                        "%s admits other nodes: keep it secret, and keep a copy off this machine\n",
-                       cluster_path);
+                       cluster.text);
     }
     /* Whoever has emptied the directory to wipe a device must learn that data is left. */
-    if (has_file(directory->path, DIRECTORY_STORE EARLIER_ENDING))
+    if (directory_holds(directory->path, DIRECTORY_STORE EARLIER_ENDING))
         complain("%s: %s/" DIRECTORY_STORE EARLIER_ENDING
                  " has all data of an earlier node, which saved it when its files were deleted; "
                  "remove it if you do not need it",
                  node->verb, directory->path);
-    free(cluster_path);
     return output_print(&text);
 }
 
 #define SMALL_PAGES_OPTION                                                                         \
     {.name = "small-pages",                                                                        \
      .text = "for flash memory: a commit writes half as much, and the store is a little larger"}
-
-static bool wants_small_pages(const struct command_line *line)
-{
-    static const char name[] = "small-pages";
-    const struct command_option *option = command_find_option(line->command, name, strlen(name));
-
-    return line->given >> command_option_index(line->command, option) & 1;
-}
 
 struct init_options {
     const char *name;
@@ -165,7 +147,7 @@ static enum exit_code run_init(struct command_line *line)
         !check_name(line, options.name))
         return line->code;
     keep_secrets_from_dumps();
-    node.has_small_pages = wants_small_pages(line);
+    node.has_small_pages = command_line_has(line, "small-pages");
     code = make_parents(line);
     if (code == EXIT_OK && options.cluster)
         code = directory_cluster(options.cluster, &cluster);
@@ -252,23 +234,21 @@ static enum exit_code replace_removed(struct new_node *node, const struct gossip
 /* Gives a stopped node that was removed a new key. For any other node, identity stays NULL. */
 static enum exit_code join_again(struct new_node *node, const char *path)
 {
-    struct explanation locked;
+    struct explanation failure;
     struct files files;
     enum exit_code code = directory_open(path, EXIT_CONFIGURATION, &node->directory);
+    int error;
 
     if (code != EXIT_OK)
         return code;
-    code = files_open(&node->directory, &locked, &files);
-    if (code == EXIT_OK && node_status(files.gossip).is_removed)
+    error = files_try(&node->directory, &failure, &files);
+    if (error == GOSSIP_OK && node_status(files.gossip).is_removed)
         code = replace_removed(node, files.identity);
-    else if (code == EXIT_LOCKED)
-        code = EXIT_OK;
-    else if (code != EXIT_OK)
+    else if (error != GOSSIP_ERR_LOCKED && complain_of(error, &failure) < 0)
         code = EXIT_NO; /* As for any directory that has a node. */
     files_close(&files);
     /* The new key takes the store over when it first opens it. */
-    if (code == EXIT_OK && node->identity &&
-        files_open(&node->directory, nullptr, &files) == EXIT_OK)
+    if (code == EXIT_OK && node->identity && files_open(&node->directory, &files) == EXIT_OK)
         files_close(&files);
     directory_close(&node->directory);
     return code;
@@ -285,10 +265,10 @@ static enum exit_code run_join(struct command_line *line)
     if (!command_line_read(line, &guest) || !command_line_check(line, 1, 1) ||
         !check_name(line, guest.name))
         return line->code;
-    node.has_small_pages = wants_small_pages(line);
+    node.has_small_pages = command_line_has(line, "small-pages");
     code = invite_line_take("join", line->arguments[0], &guest.line);
-    if (code == EXIT_OK && has_file(line->directory, DIRECTORY_KEY) &&
-        has_file(line->directory, DIRECTORY_STORE))
+    if (code == EXIT_OK && directory_holds(line->directory, DIRECTORY_KEY) &&
+        directory_holds(line->directory, DIRECTORY_STORE))
         code = join_again(&node, line->directory);
     if (code == EXIT_OK && !node.identity) {
         guest.may_rename = !guest.name;

@@ -1,10 +1,6 @@
 /* `gossip leave`: take this node out of the cluster, for ever. */
 #include "cmd/base/args/command.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <unistd.h>
-
 #include "cmd/base/console/complain.h"
 #include "cmd/base/directory.h"
 #include "cmd/base/now.h"
@@ -18,28 +14,20 @@ constexpr int GRACE_MS = 30000;
 /* Even with a shorter timeout, the node gets so long to save its last event. */
 constexpr int COMMIT_MS = 2000;
 
-static void warn_of_key(const char *directory)
-{
-    struct text path = {};
-
-    text_print(&path, "%s/" DIRECTORY_CLUSTER, directory);
-    if (!path.failed && access(path.data, F_OK) == 0)
-        complain("leave: %s is the cluster's key, and may be its only copy; keep it before you "
-                 "remove the directory",
-                 path.data);
-    text_clear(&path);
-}
-
 static enum exit_code leave(const struct command_line *line, uint32_t timeout_ms)
 {
-    struct text unshown = {};
-    char timeout[24];
+    struct ask waiting = {.method = "GET",
+                          .path = "/v1/wait",
+                          .arguments = {{"for", "left"}},
+                          .plain = !line->json,
+                          .unsure = "start it again, and repeat the command",
+                          .patience_ms = (int)timeout_ms + GRACE_MS};
     uint64_t end_ms = now_ms() + timeout_ms;
     enum exit_code code = ask(
         &(struct ask){
             .method = "POST",
             .path = "/v1/leave",
-            .answer = &unshown,
+            .drops_answer = true,
             .quiet = true,
             .patience_ms = (int)most(timeout_ms, COMMIT_MS),
             .late = "leave: the node has not left yet, and does so as soon as it can; `gossip "
@@ -47,27 +35,22 @@ static enum exit_code leave(const struct command_line *line, uint32_t timeout_ms
             .unsure = "it may have left: repeat the command"},
         line->directory);
 
-    snprintf(timeout, sizeof(timeout), "%" PRIu64, end_ms - least(now_ms(), end_ms));
+    ask_add_timeout(&waiting, less(end_ms, now_ms()));
     /* The files of a stopped node tell whether it has left before. */
+    waiting.files = code == EXIT_NO_NODE;
     if (code == EXIT_OK || code == EXIT_NO_NODE)
-        code = ask(&(struct ask){.method = "GET",
-                                 .path = "/v1/wait",
-                                 .arguments = {{"for", "left"}, {"timeout_ms", timeout}},
-                                 .plain = !line->json,
-                                 .files = code == EXIT_NO_NODE,
-                                 .unsure = "start it again, and repeat the command",
-                                 .patience_ms = (int)timeout_ms + GRACE_MS},
-                   line->directory);
+        code = ask(&waiting, line->directory);
     if (code == EXIT_OK)
         code = ask(&(struct ask){.method = "POST",
                                  .path = "/v1/stop",
-                                 .answer = &unshown,
+                                 .drops_answer = true,
                                  .unsure = "it may have stopped: look with `gossip status`",
                                  .ends = true},
                    line->directory);
-    if (code == EXIT_OK)
-        warn_of_key(line->directory);
-    text_clear(&unshown);
+    if (code == EXIT_OK && directory_holds(line->directory, DIRECTORY_CLUSTER))
+        complain("leave: %s/" DIRECTORY_CLUSTER " is the cluster's key, and may be its only copy; "
+                 "keep it before you remove the directory",
+                 line->directory);
     return code;
 }
 

@@ -6,6 +6,7 @@
 
 #include "cmd/base/args/when.h"
 #include "cmd/base/console/complain.h"
+#include "cmd/base/now.h"
 #include "cmd/lab/picture/export/export.h"
 #include "cmd/verbs/common/ask.h"
 #include "cmd/verbs/common/keyed.h"
@@ -44,9 +45,8 @@ static void read_key(struct command_line *line, void *request)
 static void read_since(struct command_line *line, void *fields)
 {
     struct request *request = fields;
-    struct gossip_time *time = gossip_system_time();
     uint64_t since_ms;
-    const char *fault = when_read(line->value, time->ops->wall_ms(time), &since_ms);
+    const char *fault = when_read(line->value, now_wall_ms(), &since_ms);
 
     if (fault) {
         command_line_refuse(line, "--since \"%s\" %s; " WHEN_HINT, line->value, fault);
@@ -76,22 +76,16 @@ static enum exit_code run_log(struct command_line *line)
     if (!line->ended && request.is_short && request.format != EXPORT_NONE)
         command_line_refuse(line, "an export needs whole clocks: leave out --short");
     ask_add(&request.question, "short", request.is_short ? "1" : nullptr);
-    if (command_line_check(line, 0, 0)) {
-        if (request.authors.size > 0)
-            ask_add(&request.question, "author", request.authors.data);
-        request.question.plain = !line->json;
-        if (request.since.failed || request.authors.failed) {
-            complain("log: no memory to ask with; free some and try again");
-            code = EXIT_MEMORY;
-        } else if (request.format != EXPORT_NONE) {
-            code =
-                export_log(&request.question, line->directory, request.format, &(struct output){});
-        } else {
-            code = ask(&request.question, line->directory);
-        }
-    } else {
+    ask_add(&request.question, "author", request.authors.size > 0 ? request.authors.data : nullptr);
+    request.question.plain = !line->json;
+    if (!command_line_check(line, 0, 0))
         code = line->code;
-    }
+    else if (request.since.failed || request.authors.failed)
+        code = complain_of_memory("log: no memory to ask with");
+    else if (request.format != EXPORT_NONE)
+        code = export_log(&request.question, line->directory, request.format, &(struct output){});
+    else
+        code = ask(&request.question, line->directory);
     text_clear(&request.since);
     text_clear(&request.authors);
     return code;

@@ -19,17 +19,15 @@ static bool is_narrow_terminal(void)
 
 static enum exit_code run_peers(struct command_line *line)
 {
-    constexpr int FORMER = 1;
-    constexpr int SHORT = 2; /* The rows, as bits. */
     struct ask question = {.method = "GET", .path = "/v1/peers"};
 
     if (!command_line_read(line, nullptr) || !command_line_check(line, 0, 0))
         return line->code;
     question.plain = !line->json;
-    ask_add(&question, "former", line->given & FORMER ? "1" : nullptr);
-    ask_add(&question, "short", line->given & SHORT ? "1" : nullptr);
+    ask_add_number(&question, "former", command_line_has(line, "former"));
+    ask_add_number(&question, "short", command_line_has(line, "short"));
     /* Scripts rely on all columns, and only keys tell former members apart. */
-    if (question.plain && !(line->given & FORMER) && is_narrow_terminal())
+    if (question.plain && !command_line_has(line, "former") && is_narrow_terminal())
         ask_add(&question, "narrow", "1");
     return ask(&question, line->directory);
 }

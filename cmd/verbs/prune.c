@@ -1,9 +1,6 @@
 /* `gossip prune`: remove old events that all members have. */
 #include "cmd/base/args/command.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-
 #include "cmd/base/args/amount.h"
 #include "cmd/verbs/common/ask.h"
 
@@ -32,7 +29,6 @@ static enum exit_code run(struct command_line *line)
 {
     struct prune_options options = {.timeout_ms = DEFAULT_MS};
     const struct gossip_retention *rules = &options.rules;
-    char timeout[16];
     struct ask question = {.method = "POST",
                            .path = "/v1/prune",
                            .unsure = "some events may be pruned: repeat the command",
@@ -48,8 +44,7 @@ static enum exit_code run(struct command_line *line)
     ask_add_number(&question, "keep_bytes", rules->keep_bytes);
     ask_add_number(&question, "keep_events", rules->keep_events);
     ask_add_number(&question, "all", !amount_has_rule(rules));
-    snprintf(timeout, sizeof(timeout), "%" PRIu32, options.timeout_ms);
-    ask_add(&question, "timeout_ms", timeout);
+    ask_add_timeout(&question, options.timeout_ms);
     return ask(&question, line->directory);
 }
 

@@ -25,6 +25,7 @@
 #include "gossip/library/read.h"
 #include "gossip/membership.h"
 #include "store/base/lock.h"
+#include "store/base/new_file.h"
 #include "store/sqlite/sqlite.h"
 
 constexpr int EXPLANATION_SIZE = 1024;
@@ -92,16 +93,12 @@ static int show_salvage(void *context, gossip_record_visit *visit, void *visit_c
 {
     struct recovering *recovering = context;
     struct showing showing = {recovering, visit, visit_context};
-    char *path;
-    int error;
 
     recovering->salvaged = (struct gossip_salvaged){};
     if (!recovering->had_store)
         return GOSSIP_OK;
-    path = directory_file(&recovering->directory, ASIDE_SALVAGE);
-    error = gossip_sqlite_salvage(path, show_record, &showing, &recovering->salvaged);
-    free(path);
-    return error;
+    return gossip_sqlite_salvage(directory_path(&recovering->directory, ASIDE_SALVAGE).text,
+                                 show_record, &showing, &recovering->salvaged);
 }
 
 static int write_waiting(void *context, const uint8_t *bytes, size_t size)
@@ -112,15 +109,9 @@ static int write_waiting(void *context, const uint8_t *bytes, size_t size)
         recovering->waiting_file = directory_create(&recovering->directory, ASIDE_WAITING);
         recovering->has_waiting = recovering->waiting_file >= 0;
     }
-    for (size_t done = 0; recovering->has_waiting && done < size;) {
-        ssize_t count = write(recovering->waiting_file, bytes + done, size - done);
-
-        if (count < 0 && errno != EINTR)
-            break;
-        done += count < 0 ? 0 : (size_t)count;
-        if (done == size)
-            return GOSSIP_OK;
-    }
+    if (recovering->has_waiting &&
+        new_file_fill(recovering->waiting_file, (const char *)bytes, size))
+        return GOSSIP_OK;
     recovering->waiting_error = errno;
     return GOSSIP_ERR_IO;
 }
@@ -206,7 +197,7 @@ static enum exit_code fill_store(struct recovering *recovering, struct gossip_st
     int error = open_node(recovering, store, &explanation, &gossip);
 
     if (error < 0)
-        return exit_for(complain_of(error, &explanation));
+        return exit_explained(error, &explanation);
     recovering->floor = (struct gossip_floor_recovery){.size = sizeof(recovering->floor),
                                                        .tell_lost = note_lost,
                                                        .context = recovering->lost_keys};
@@ -332,13 +323,12 @@ static int find_faults(const struct recovering *recovering, struct gossip_store 
 static enum exit_code check_old(const struct recovering *recovering, bool *ret_is_sound)
 {
     char explanation[EXPLANATION_SIZE];
-    char *path = directory_file(&recovering->directory, ASIDE_SALVAGE);
+    struct file_path path = directory_path(&recovering->directory, ASIDE_SALVAGE);
     struct gossip_store *store;
     uint64_t faults = 0;
-    int error = sqlite_store_open(directory_files(&recovering->directory), path, GOSSIP_SQLITE_OPEN,
-                                  explanation, sizeof(explanation), &store);
+    int error = sqlite_store_open(directory_files(&recovering->directory), path.text,
+                                  GOSSIP_SQLITE_OPEN, explanation, sizeof(explanation), &store);
 
-    free(path);
     if (error == GOSSIP_OK) {
         error = find_faults(recovering, store, &faults);
         if (error < 0)
@@ -377,14 +367,13 @@ static enum exit_code refuse_sound(const struct recovering *recovering)
 /* Refuses a store of a newer version. This version would lose what it does not know. */
 static enum exit_code refuse_newer(const struct recovering *recovering)
 {
-    char *path = directory_file(&recovering->directory, ASIDE_SALVAGE);
-    int result = sqlite_store_is_newer(file_system_real(), path);
+    struct file_path path = directory_path(&recovering->directory, ASIDE_SALVAGE);
+    int result = sqlite_store_is_newer(file_system_real(), path.text);
 
-    free(path);
     if (result == 0)
         return EXIT_OK;
     if (result < 0) {
-        complain("recover: no memory to look into the store; free some and try again");
+        complain_of_memory("recover: no memory to look into the store");
         return exit_for(result);
     }
     complain(
@@ -429,9 +418,7 @@ static enum exit_code make_key(struct command_line *line, const struct recover_o
             options->name, limit.is_set ? ", and 46 bytes together with the node's prefix" : "");
         return line->code;
     }
-    if (error < 0)
-        complain_of_making_key("recover", error);
-    return exit_for(error);
+    return exit_for(complain_of_making_key("recover", error));
 }
 
 /* Writes the new key beside the old one. It replaces the old key together with the store. */
@@ -609,11 +596,10 @@ static enum exit_code build(struct command_line *line, const struct recover_opti
 static enum exit_code check_unused(const struct recovering *recovering)
 {
     char explanation[EXPLANATION_SIZE];
-    char *path = directory_file(&recovering->directory, DIRECTORY_STORE);
+    struct file_path path = directory_path(&recovering->directory, DIRECTORY_STORE);
     int error =
-        sqlite_store_check_unused(file_system_real(), path, explanation, sizeof(explanation));
+        sqlite_store_check_unused(file_system_real(), path.text, explanation, sizeof(explanation));
 
-    free(path);
     if (error != GOSSIP_ERR_LOCKED)
         return EXIT_OK;
     complain("recover: %s", explanation);
@@ -653,41 +639,31 @@ static enum exit_code rebuild(struct command_line *line, const struct recover_op
 
 /* ---- An interrupted recovery. ---- */
 
-static int take_backup(void *context, const struct gossip_record *record)
-{
-    bool *is_backup = context;
-
-    if (record->kind == GOSSIP_RECORD_META && strcmp(record->as.meta.name, "backup") == 0)
-        *is_backup = record->as.meta.bytes == nullptr && record->as.meta.number != 0;
-    return record->kind != GOSSIP_RECORD_META; /* Stop after these: meta records come first. */
-}
-
 /* Finds out what an interrupted recovery was about to do. Asks its new store, because a new key may
  * have replaced the old one already. */
 static enum exit_code look_at_pending(struct recovering *recovering)
 {
     char explanation[EXPLANATION_SIZE];
-    char *path = directory_file(&recovering->directory, ASIDE_RECOVERED);
-    bool is_backup = false;
+    struct file_path path = directory_path(&recovering->directory, ASIDE_RECOVERED);
+    uint64_t backup;
     struct gossip_store *store;
-    int error = sqlite_store_open(directory_files(&recovering->directory), path, GOSSIP_SQLITE_OPEN,
-                                  explanation, sizeof(explanation), &store);
+    int error = sqlite_store_open(directory_files(&recovering->directory), path.text,
+                                  GOSSIP_SQLITE_OPEN, explanation, sizeof(explanation), &store);
 
-    free(path);
     if (error < 0) {
         complain("recover: an interrupted recovery cannot be completed: %s; move the old store, "
                  "%s/%s.TIME, back to %s, and run it again",
                  explanation, recovering->directory.path, DIRECTORY_STORE, DIRECTORY_STORE);
         return exit_for(error);
     }
-    error = store->ops->load(store, take_backup, &is_backup);
+    error = files_read_meta(store, "backup", &backup);
     if (error >= 0)
         error = files_has_double(store, &recovering->has_double);
     if (error < 0)
         complain("recover: cannot read %s/%s: %s", recovering->directory.path, ASIDE_RECOVERED,
                  store->ops->explain(store));
     store->ops->close(store);
-    recovering->has_new_key = !is_backup;
+    recovering->has_new_key = backup == 0;
     return error < 0 ? exit_for(error) : EXIT_OK;
 }
 
@@ -743,31 +719,22 @@ static enum exit_code resume(const struct command_line *line, const struct recov
     return code;
 }
 
-static enum exit_code recover_locked(struct command_line *line,
-                                     const struct recover_options *options,
-                                     struct recovering *recovering)
-{
-    bool is_pending = false;
-    bool is_all = false;
-    enum exit_code code = aside_is_pending(&recovering->directory, &is_pending);
-
-    if (code == EXIT_OK && is_pending)
-        code = resume(line, options, recovering, &is_all);
-    /* With --keep-key, the store stays; keep_key() does the rest. */
-    if (code != EXIT_OK || is_all || options->keep_key)
-        return code;
-    return rebuild(line, options, recovering);
-}
-
 static enum exit_code recover(struct command_line *line, const struct recover_options *options,
                               struct recovering *recovering)
 {
+    bool is_pending = false;
+    bool is_all = false;
     int lock;
     enum exit_code code = aside_lock(&recovering->directory, &lock);
 
     if (code != EXIT_OK)
         return code;
-    code = recover_locked(line, options, recovering);
+    code = aside_is_pending(&recovering->directory, &is_pending);
+    if (code == EXIT_OK && is_pending)
+        code = resume(line, options, recovering, &is_all);
+    /* With --keep-key, the store stays; keep_key() does the rest. */
+    if (code == EXIT_OK && !is_all && !options->keep_key)
+        code = rebuild(line, options, recovering);
     lock_release(lock);
     return code;
 }
@@ -846,9 +813,9 @@ static enum exit_code run(struct command_line *line)
     if (code != EXIT_OK)
         return code;
     recovering.has_new_key = options.new_key;
-    code = exit_for(complain_of(node_files_check_rescued(recovering.directory.descriptor,
-                                                         recovering.directory.path, &explanation),
-                                &explanation));
+    code = exit_explained(node_files_check_rescued(recovering.directory.descriptor,
+                                                   recovering.directory.path, &explanation),
+                          &explanation);
     if (code == EXIT_OK)
         code = recover(line, &options, &recovering);
     if (code == EXIT_OK && options.keep_key)

@@ -28,20 +28,18 @@ static enum exit_code complain_of_problems(const char *directory)
 
 static enum exit_code run_status(struct command_line *line)
 {
-    constexpr int EXIT_CODE = 1;
-    constexpr int FORMER = 2;
-    constexpr int SHORT = 4; /* The rows, as bits. */
     struct ask question = {.method = "GET", .path = "/v1/status"};
     enum exit_code code;
 
     if (!command_line_read(line, nullptr) || !command_line_check(line, 0, 0))
         return line->code;
     question.plain = !line->json;
-    ask_add(&question, "former", line->given & FORMER ? "1" : nullptr);
-    ask_add(&question, "short", line->given & SHORT ? "1" : nullptr);
+    ask_add_number(&question, "former", command_line_has(line, "former"));
+    ask_add_number(&question, "short", command_line_has(line, "short"));
     code = ask(&question, line->directory);
-    return code == EXIT_OK && (line->given & EXIT_CODE) ? complain_of_problems(line->directory)
-                                                        : code;
+    if (code != EXIT_OK || !command_line_has(line, "exit-code"))
+        return code;
+    return complain_of_problems(line->directory);
 }
 
 static const struct command_option status_options[] = {

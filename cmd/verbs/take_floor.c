@@ -1,31 +1,8 @@
 /* `gossip take-floor`: go on without the events that a member has pruned too early. */
 #include "cmd/base/args/command.h"
 
-#include "cmd/verbs/common/ask.h"
-
-struct take_options {
-    bool force;
-};
-
-static enum exit_code run(struct command_line *line)
-{
-    struct take_options options = {};
-
-    if (!command_line_read(line, &options) || !command_line_check(line, 1, 1))
-        return line->code;
-    return ask(&(struct ask){.method = "POST",
-                             .path = "/v1/take-floor",
-                             .arguments = {{"name", line->arguments[0]},
-                                           {options.force ? "force" : nullptr, "1"}},
-                             .plain = !line->json,
-                             .unsure = "look with `gossip status`"},
-               line->directory);
-}
-
 static const struct command_option options[] = {
-    {.name = "force",
-     OPTION_FLAG(struct take_options, force),
-     .text = "also from a limited member, which can then change any value"},
+    {.name = "force", .text = "also from a limited member, which can then change any value"},
     {.name = nullptr},
 };
 
@@ -44,5 +21,5 @@ const struct command command_take_floor = {
     .json = "{\"taking\":\"n2\",\"key\":\"64 hex digits\"}",
     .examples = "  gossip take-floor --dir n1 n2\n",
     .options = options,
-    .run = run,
+    .request = {"POST", "/v1/take-floor", {"name"}, .unsure = "look with `gossip status`"},
 };

@@ -16,6 +16,7 @@
 #include "cmd/server/answers/json.h"
 #include "cmd/verbs/client/client.h"
 #include "cmd/verbs/common/ask.h"
+#include "gossip/base/least.h"
 
 constexpr int REDRAW_MS = 1000;
 constexpr int LATE_MS = 2000;    /* Say that the node does not answer. */
@@ -44,11 +45,6 @@ struct paragraph {
     const char *next;
     size_t count;
 };
-
-static size_t least(size_t a, size_t b)
-{
-    return a < b ? a : b;
-}
 
 static const char *skip_line(const char *text)
 {
@@ -185,11 +181,10 @@ static void read_answer(struct top *top)
     struct text body = {};
     struct text error = {};
     struct http_head head;
-    char buffer[4096];
     int size = client_head(&top->client, &head);
 
-    while (size >= 0 && (size = client_body(&top->client, buffer, sizeof(buffer))) > 0)
-        text_add_bytes(&body, buffer, (size_t)size);
+    if (size >= 0)
+        size = client_whole_body(&top->client, SIZE_MAX, &body);
     client_close(&top->client);
     if (size == HTTP_ERR_AWAY) {
         set_trouble(top, "the proxy gets no answer from the node; waiting for it");
@@ -281,9 +276,8 @@ static enum exit_code wait_for_news(struct top *top)
         [KEYS] = {.fd = top->screen.has_keys ? STDIN_FILENO : -1, .events = POLLIN},
         [NODE] = {.fd = top->client.socket, .events = POLLIN},
     };
-    uint64_t now = now_ms();
 
-    if (poll(waits, WAITS, top->due_ms > now ? (int)(top->due_ms - now) : 0) < 0 && errno != EINTR)
+    if (poll(waits, WAITS, timeout_until(top->due_ms)) < 0 && errno != EINTR)
         return complain_of_system("cannot wait for", top->directory.path, "try again");
     if (waits[SIGNALS].revents)
         return read_signal(top);

@@ -274,19 +274,15 @@ static enum exit_code send_writes(struct undoing *undoing, struct batcher *batch
  * written, the answer is of no use: those events can make the node prune the range at any time. */
 static bool can_plan_again(const struct undoing *undoing, const char *directory)
 {
-    struct text answer = {};
     struct explanation ignored;
-    enum exit_code code;
+    struct ask question = {
+        .method = "GET",
+        .path = "/v1/undo",
+        .arguments = {{"range", undoing->range}, {"key", undoing->plan[0].old.key}},
+        .drops_answer = true,
+        .explanation = &ignored};
 
-    code = ask(
-        &(struct ask){.method = "GET",
-                      .path = "/v1/undo",
-                      .arguments = {{"range", undoing->range}, {"key", undoing->plan[0].old.key}},
-                      .answer = &answer,
-                      .explanation = &ignored},
-        directory);
-    text_clear(&answer);
-    return code == EXIT_OK;
+    return ask(&question, directory) == EXIT_OK;
 }
 
 static enum exit_code write_plan(struct undoing *undoing, const char *directory)
@@ -298,7 +294,6 @@ static enum exit_code write_plan(struct undoing *undoing, const char *directory)
                                            .unsure = "more keys may be written"},
                               .take = take_result,
                               .taker = undoing};
-    struct text key = {};
     enum exit_code code;
     bool gives_up;
 
@@ -313,13 +308,11 @@ static enum exit_code write_plan(struct undoing *undoing, const char *directory)
         give_up_rest(undoing);
     print_lines(undoing);
     end_watch(undoing);
-    if (code != EXIT_OK && batcher.failed_tag < undoing->count) {
-        text_add_quoted(&key, undoing->plan[batcher.failed_tag].old.key);
+    if (code != EXIT_OK && batcher.failed_tag < undoing->count)
         complain("undo: stopped at the key %s, with %" PRIu64
                  " of %zu written; repeat the command to go on, or narrow it with --key",
-                 room_text(&key), undoing->written, undoing->count);
-    }
-    text_clear(&key);
+                 keyed_quote(undoing->plan[batcher.failed_tag].old.key).text, undoing->written,
+                 undoing->count);
     batcher_clear(&batcher);
     return code;
 }

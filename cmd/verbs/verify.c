@@ -45,37 +45,37 @@ static void report_line(struct report *report, struct text *line)
     text_clear(line);
 }
 
+/* kind is "fault" or "note". */
+static void report_finding(struct report *report, const char *kind, enum colour colour,
+                           const char *finding)
+{
+    struct text line = {};
+    char label[8];
+
+    if (report->json) {
+        json_word(kind, finding, &line);
+    } else {
+        snprintf(label, sizeof(label), "%s:", kind);
+        colour_add(&line, report->colour, colour, label, 0);
+        text_add(&line, " ");
+        text_add_escaped(&line, finding, strlen(finding), TEXT_ESCAPE_ASCII);
+    }
+    report_line(report, &line);
+}
+
 static void report_fault(void *context, const char *fault)
 {
     struct report *report = context;
-    struct text line = {};
 
     report->faults++;
-    if (report->json) {
-        json_word("fault", fault, &line);
-    } else {
-        colour_add(&line, report->colour, COLOUR_BAD, "fault:", 0);
-        text_add(&line, " ");
-        text_add_escaped(&line, fault, strlen(fault), TEXT_ESCAPE_ASCII);
-    }
-    report_line(report, &line);
+    report_finding(report, "fault", COLOUR_BAD, fault);
 }
 
 /* Reports something worth knowing that is not a fault of this node. */
 static void report_note(struct report *report, const char *note)
 {
-    struct text line = {};
-
-    if (report->is_quiet)
-        return;
-    if (report->json) {
-        json_word("note", note, &line);
-    } else {
-        colour_add(&line, report->colour, COLOUR_UNSURE, "note:", 0);
-        text_add(&line, " ");
-        text_add_escaped(&line, note, strlen(note), TEXT_ESCAPE_ASCII);
-    }
-    report_line(report, &line);
+    if (!report->is_quiet)
+        report_finding(report, "note", COLOUR_UNSURE, note);
 }
 
 /* ---- Who can use the files. ---- */
@@ -349,7 +349,7 @@ static enum exit_code summarise(struct report *report, uint64_t events, uint64_t
         return EXIT_DAMAGED;
     }
     if (report->code == EXIT_MEMORY)
-        complain("no memory for the report; free some and try again");
+        complain_of_memory("no memory for the report");
     return report->code;
 }
 
@@ -413,7 +413,7 @@ static enum exit_code run_verify(struct command_line *line)
      * would count as one more fault. */
     code = check_files(&report);
     if (code == EXIT_OK)
-        code = files_open(&directory, nullptr, &files);
+        code = files_open(&directory, &files);
     if (code == EXIT_OK) {
         code = verify(&report, &files);
         files_close(&files);

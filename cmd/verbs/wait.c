@@ -2,7 +2,6 @@
 #include "cmd/base/args/command.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -153,10 +152,8 @@ static enum exit_code read_token(struct text *ret_token)
             text_add_bytes(ret_token, block, (size_t)count);
     if (ret_token->size <= API_BODY_MAX && count < 0)
         return complain_of_system("cannot read", "standard input", "check what it comes from");
-    if (ret_token->failed) {
-        complain("no memory for the token; free some and try again");
-        return EXIT_MEMORY;
-    }
+    if (ret_token->failed)
+        return complain_of_memory("no memory for the token");
     while (ret_token->size > 0 && strchr("\r\n", ret_token->data[ret_token->size - 1]))
         ret_token->data[--ret_token->size] = '\0';
     if (ret_token->size > 0)
@@ -167,6 +164,7 @@ static enum exit_code read_token(struct text *ret_token)
 
 struct wait_options {
     uint32_t timeout_ms;
+    const char *dot; /* The event of `received`; else NULL. */
     uint64_t by;
     bool is_direct;
     bool is_all;
@@ -177,41 +175,22 @@ static enum exit_code wait_node(const struct command_line *line, const char *nam
                                 const char *value, const struct wait_options *options)
 {
     uint32_t timeout_ms = options->timeout_ms;
-    bool is_long = value != nullptr && strlen(value) > CLIENT_ARGUMENT_MAX;
     enum exit_code code = await_start(line->directory, &timeout_ms);
     struct ask question = {.method = "GET",
                            .path = "/v1/wait",
                            .plain = !line->json,
-                           .patience_ms = timeout_ms + GRACE_MS};
-    char text[16];
+                           .patience_ms = (int)timeout_ms + GRACE_MS};
 
-    snprintf(text, sizeof(text), "%" PRIu32, timeout_ms);
-    question.arguments[0].name = "timeout_ms";
-    question.arguments[0].value = text;
-    if (is_long) {
+    ask_add_timeout(&question, timeout_ms);
+    if (strlen(value) > CLIENT_ARGUMENT_MAX) {
         question.body = value;
         question.size = strlen(value);
     } else {
-        question.arguments[1].name = name;
-        question.arguments[1].value = value;
-        ask_add_number(&question, "all", options->is_all);
+        ask_add(&question, name, value);
     }
-    return code != EXIT_OK ? code : ask(&question, line->directory);
-}
-
-static enum exit_code wait_received(const struct command_line *line, struct wait_options *options)
-{
-    enum exit_code code = await_start(line->directory, &options->timeout_ms);
-    char timeout[16];
-    struct ask question = {
-        .method = "GET",
-        .path = "/v1/wait",
-        .arguments = {{"for", "received"}, {"dot", line->arguments[1]}, {"timeout_ms", timeout}},
-        .plain = !line->json,
-        .patience_ms = (int)options->timeout_ms + GRACE_MS};
-
-    snprintf(timeout, sizeof(timeout), "%" PRIu32, options->timeout_ms);
-    ask_add_number(&question, "by", options->by > 0 ? options->by : 1);
+    ask_add(&question, "dot", options->dot);
+    ask_add_number(&question, "all", options->is_all);
+    ask_add_number(&question, "by", options->by);
     ask_add_number(&question, "direct", options->is_direct);
     return code != EXIT_OK ? code : ask(&question, line->directory);
 }
@@ -230,8 +209,11 @@ static enum exit_code run(struct command_line *line)
         command_line_refuse(line, "--all goes with in-step");
         return line->code;
     }
-    if (line->count == 2 && strcmp(what, "received") == 0)
-        return wait_received(line, &options);
+    if (line->count == 2 && strcmp(what, "received") == 0) {
+        options.dot = line->arguments[1];
+        options.by = most(options.by, 1);
+        return wait_node(line, "for", what, &options);
+    }
     if (options.by > 0 || options.is_direct) {
         command_line_refuse(line, "%s goes with received EVENT",
                             options.by > 0 ? "--by" : "--direct");

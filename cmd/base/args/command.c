@@ -361,18 +361,13 @@ static void refuse_arguments(struct command_line *line, int maximum)
             line->command->name, usage);
 }
 
-static bool is_given(const struct command_line *line, const char *name)
-{
-    return command_find_option(line->command, name, strlen(name)) && command_line_has(line, name);
-}
-
 bool command_line_check_arguments(struct command_line *line, int minimum, int maximum)
 {
     if (line->ended)
         return false;
     if (line->count > maximum || line->count < minimum)
         refuse_arguments(line, maximum);
-    else if (is_given(line, "complete") && is_given(line, "partial"))
+    else if (command_line_has(line, "complete") && command_line_has(line, "partial"))
         command_line_refuse(line, "give only one of --complete and --partial");
     return !line->ended;
 }
@@ -429,10 +424,9 @@ bool command_line_check_directory(struct command_line *line)
 bool command_line_has(const struct command_line *line, const char *name)
 {
     const struct command_option *option = command_find_option(line->command, name, strlen(name));
-    size_t index = command_option_index(line->command, option);
 
-    assert(index < COMMAND_OPTIONS_MAX); /* --dir has no bit. */
-    return line->given >> index & 1;
+    assert(option != &command_option_dir); /* It has no bit. */
+    return option && line->given >> command_option_index(line->command, option) & 1;
 }
 
 bool command_line_check(struct command_line *line, int minimum, int maximum)

@@ -126,7 +126,7 @@ size_t command_option_index(const struct command *command, const struct command_
 const struct command_option *command_find_option(const struct command *command, const char *name,
                                                  size_t size);
 
-/* Whether the verb's option of this name was given. */
+/* Whether the verb has an option of this name, and it was given. */
 bool command_line_has(const struct command_line *line, const char *name);
 
 /* Call this after the options. Checks that there is a directory and that there are minimum to

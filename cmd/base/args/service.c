@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cmd/base/directory.h"
 #include "gossip/base/explanation.h"
 #include "store/base/lock.h"
 #include "store/base/node_files.h"
@@ -82,15 +83,9 @@ static bool is_one_of(const struct command_line *line, const char *const *verbs)
 /* Part of a node counts too, since its own errors say more. */
 static bool has_node(const char *directory)
 {
-    static const char *const names[] = {DIRECTORY_KEY, DIRECTORY_STORE, DIRECTORY_NEXT_KEY};
-    char path[PATH_MAX + NAME_MAX];
-
-    for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
-        snprintf(path, sizeof(path), "%s/%s", directory, names[i]);
-        if (access(path, F_OK) == 0)
-            return true;
-    }
-    return false;
+    return directory_holds(directory, DIRECTORY_KEY) ||
+           directory_holds(directory, DIRECTORY_STORE) ||
+           directory_holds(directory, DIRECTORY_NEXT_KEY);
 }
 
 static bool is_in_use(const char *directory)

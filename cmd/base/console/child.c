@@ -124,12 +124,6 @@ enum exit_code child_complain(const char *verb, const char *what, const char *lo
     return EXIT_NO;
 }
 
-enum exit_code child_init(const char *verb, const char *directory, const char *name,
-                          const char *cluster, const char *log)
-{
-    return child_init_with(nullptr, verb, directory, name, cluster, log);
-}
-
 enum exit_code child_init_with(const char *program, const char *verb, const char *directory,
                                const char *name, const char *cluster, const char *log)
 {

@@ -39,11 +39,7 @@ int child_code(int status);
 enum exit_code child_complain(const char *verb, const char *what, const char *log);
 
 /* Makes a node called name in directory. cluster is the path of its cluster's key;
- * NULL: make a new cluster. */
-enum exit_code child_init(const char *verb, const char *directory, const char *name,
-                          const char *cluster, const char *log);
-
-/* The same by another gossip program; NULL: this one. */
+ * NULL: make a new cluster. program is the gossip that does it; NULL: this one. */
 enum exit_code child_init_with(const char *program, const char *verb, const char *directory,
                                const char *name, const char *cluster, const char *log);
 

@@ -93,23 +93,29 @@ enum exit_code exit_explained(int result, const struct explanation *explanation)
     return result < 0 ? exit_for(complain_of(result, explanation)) : EXIT_OK;
 }
 
-int complain_of_errno(const char *what, const char *path, const char *next)
+enum exit_code complain_of_system(const char *what, const char *path, const char *next)
 {
     struct explanation explanation;
 
-    return complain_of(explain_given(&explanation, what, path, next), &explanation);
-}
-
-enum exit_code complain_of_system(const char *what, const char *path, const char *next)
-{
-    return exit_for(complain_of_errno(what, path, next));
+    return exit_explained(explain_given(&explanation, what, path, next), &explanation);
 }
 
 enum exit_code complain_of_system_to(struct explanation *explanation, const char *what,
                                      const char *path, const char *next)
 {
-    return exit_for(explanation ? explain_given(explanation, what, path, next)
-                                : complain_of_errno(what, path, next));
+    return explanation ? exit_for(explain_given(explanation, what, path, next))
+                       : complain_of_system(what, path, next);
+}
+
+enum exit_code complain_of_memory(const char *lack)
+{
+    return complain_of_memory_to(nullptr, lack);
+}
+
+enum exit_code complain_of_memory_to(struct explanation *explanation, const char *lack)
+{
+    complain_to(explanation, "%s; free some and try again", lack);
+    return EXIT_MEMORY;
 }
 
 int complain_of_making_key(const char *verb, int error)

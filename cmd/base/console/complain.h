@@ -20,8 +20,7 @@ int complain_of(int result, const struct explanation *explanation);
 enum exit_code exit_explained(int result, const struct explanation *explanation);
 
 /* Prints the error in errno: "what path: reason; next". next says what the user can do. Returns
- * the matching enum gossip_error; the second, its exit code. */
-int complain_of_errno(const char *what, const char *path, const char *next);
+ * the matching exit code. */
 enum exit_code complain_of_system(const char *what, const char *path, const char *next);
 
 /* complain() and complain_of_system() for a caller that may want to word the error itself: they
@@ -30,6 +29,11 @@ void complain_to(struct explanation *explanation, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 enum exit_code complain_of_system_to(struct explanation *explanation, const char *what,
                                      const char *path, const char *next);
+
+/* Prints lack, such as "no memory for a path", and what the user can do. Returns EXIT_MEMORY. The
+ * second treats explanation as complain_to() does. */
+enum exit_code complain_of_memory(const char *lack);
+enum exit_code complain_of_memory_to(struct explanation *explanation, const char *lack);
 
 /* If error is one, prints that verb cannot make a key, and what the user can do. Returns error. */
 int complain_of_making_key(const char *verb, int error);

@@ -39,11 +39,6 @@ enum exit_code input_read_data(const char *verb, const char *path, struct text *
     return EXIT_NO;
 }
 
-enum exit_code input_copy(const char *path, struct output *output)
-{
-    return input_copy_if(path, "", output);
-}
-
 enum exit_code input_copy_if(const char *path, const char *start, struct output *output)
 {
     char block[16384];
@@ -83,8 +78,7 @@ enum exit_code input_read_token(const char *value, struct text *ret_token)
     text_add(ret_token, *value == '@' ? "" : value);
     if (code != EXIT_OK || !ret_token->failed)
         return code;
-    complain("no memory for the token; free some and try again");
-    return EXIT_MEMORY;
+    return complain_of_memory("no memory for the token");
 }
 
 bool input_confirm(const char *verb, const char *question)

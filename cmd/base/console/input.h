@@ -10,11 +10,8 @@
 #include "cmd/base/text.h"
 #include "cmd/base/text_file.h"
 
-/* Writes the whole file to output. */
-enum exit_code input_copy(const char *path, struct output *output);
-
-/* The same, but it ends after the first block that shows that the file does not begin with start.
- */
+/* Writes the whole file to output. But it ends after the first block that shows that the file does
+ * not begin with start, which may be empty. */
 enum exit_code input_copy_if(const char *path, const char *start, struct output *output);
 
 /* Adds a payload to ret_data, byte for byte. Fails if it is larger than any node accepts. */

@@ -144,7 +144,7 @@ enum exit_code screen_show(struct screen *screen)
         screen_add_line(screen, "");
     if (screen->frame.failed) {
         screen_leave(screen);
-        complain("no memory to draw the screen; free some and try again");
+        complain_of_memory("no memory to draw the screen");
     } else {
         code = output_write(&(struct output){}, screen->frame.data, screen->frame.size);
     }

@@ -77,7 +77,7 @@ static ssize_t read_socket(void *context, void *buffer, size_t capacity)
     ssize_t count;
 
     do {
-        if (!wait_ready(client, POLLIN))
+        if (client->await ? !client->await(client->awaiter) : !wait_ready(client, POLLIN))
             return -1;
         count = recv(client->socket, buffer, capacity, MSG_DONTWAIT);
     } while (count < 0 && (errno == EINTR || errno == EAGAIN));
@@ -204,6 +204,12 @@ void client_add_argument(struct text *target, const char *name, const char *valu
     }
 }
 
+void client_add_number(struct text *target, const char *name, uint64_t number)
+{
+    client_add_argument(target, name, "");
+    text_add_number(target, number);
+}
+
 bool client_send(struct client *client, const char *method, const char *target, bool plain,
                  const void *body, size_t size)
 {
@@ -259,6 +265,16 @@ void client_complain_of_stranger(const struct client *client, const char *path, 
 int client_body(struct client *client, void *buffer, size_t capacity)
 {
     return http_reader_body(&client->reader, buffer, capacity);
+}
+
+int client_whole_body(struct client *client, size_t maximum, struct text *ret_body)
+{
+    char block[4096];
+    int count;
+
+    while ((count = client_body(client, block, sizeof(block))) > 0 && ret_body->size < maximum)
+        text_add_bytes(ret_body, block, (size_t)count);
+    return count;
 }
 
 /* Not every system shows locks, so the socket must be gone too. */

@@ -22,8 +22,11 @@ struct client {
      * whether it still answers, and if so, wait again. NULL: one timeout is the limit. */
     const struct directory *lives;
     const uint64_t *until_ms; /* Reading also times out when this time has come; may be NULL. */
-    bool timed_out;           /* The last read or write failed because of the timeout. */
-    int foreign_status;       /* Of the last answer that was not the node's. */
+    /* A reader's own wait for the socket, without these timeouts; or NULL. false ends the read. */
+    bool (*await)(void *awaiter);
+    void *awaiter;
+    bool timed_out;     /* The last read or write failed because of the timeout. */
+    int foreign_status; /* Of the last answer that was not the node's. */
 };
 
 /* Calls with an explanation treat it as complain_to() does. */
@@ -50,6 +53,7 @@ constexpr int CLIENT_ARGUMENT_MAX = 4096;
 
 /* Adds an argument to target, percent-encoded. */
 void client_add_argument(struct text *target, const char *name, const char *value);
+void client_add_number(struct text *target, const char *name, uint64_t number);
 
 /* Sends a request; target is path and query. Returns false if it could not send everything. There
  * may still be an answer, so read it. */
@@ -62,6 +66,9 @@ bool client_answers_within(struct client *client, int ms);
 /* Read the answer; see http_reader.h. */
 int client_head(struct client *client, struct http_head *ret_head);
 int client_body(struct client *client, void *buffer, size_t capacity);
+
+/* Adds the rest of the body to ret_body, but stops soon after maximum bytes. Negative: an error. */
+int client_whole_body(struct client *client, size_t maximum, struct text *ret_body);
 
 /* Prints that something else than the node has answered. error is MALFORMED, AWAY or FOREIGN. */
 void client_complain_of_stranger(const struct client *client, const char *path, int error,

@@ -19,17 +19,13 @@
 
 constexpr int CURSOR_MAX = 1 << 20;
 
+#define NO_MEMORY "no memory for a cursor"
+
 static enum exit_code complain_of_writing(const char *path)
 {
     return complain_of_system("cannot write the cursor to", path,
                               "check the disk and who may write there; what was printed since "
                               "will be shown again");
-}
-
-static enum exit_code complain_of_memory(void)
-{
-    complain("no memory for a cursor; free some and try again");
-    return EXIT_MEMORY;
 }
 
 enum exit_code cursor_file_lock(const char *path, const char *ending, bool is_quiet, int *ret_lock)
@@ -39,7 +35,7 @@ enum exit_code cursor_file_lock(const char *path, const char *ending, bool is_qu
     int error;
 
     if (!beside)
-        return complain_of_memory();
+        return complain_of_memory(NO_MEMORY);
     error = lock_acquire(beside, path, owner_of(path), ret_lock, &explanation);
     free(beside);
     if (error < 0 && !(is_quiet && error == GOSSIP_ERR_LOCKED))
@@ -116,7 +112,8 @@ enum exit_code cursor_file_write(const char *path, const char *cursor)
 
     text_print(&beside, "%s.new", path);
     text_print(&line, "%s\n", cursor);
-    code = beside.failed || line.failed ? complain_of_memory() : replace(path, beside.data, &line);
+    code = beside.failed || line.failed ? complain_of_memory(NO_MEMORY)
+                                        : replace(path, beside.data, &line);
     text_clear(&beside);
     text_clear(&line);
     return code;

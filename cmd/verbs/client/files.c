@@ -39,15 +39,11 @@ int files_try(const struct directory *directory, struct explanation *explanation
     return error;
 }
 
-enum exit_code files_open(const struct directory *directory, struct explanation *ret_locked,
-                          struct files *ret_files)
+enum exit_code files_open(const struct directory *directory, struct files *ret_files)
 {
-    struct explanation own;
-    struct explanation *explanation = ret_locked ? ret_locked : &own;
-    int error = files_try(directory, explanation, ret_files);
+    struct explanation explanation;
 
-    return error == GOSSIP_ERR_LOCKED && ret_locked ? EXIT_LOCKED
-                                                    : exit_explained(error, explanation);
+    return exit_explained(files_try(directory, &explanation, ret_files), &explanation);
 }
 
 /* Takes from a store's first records whose it is. */
@@ -168,15 +164,13 @@ static bool is_in_use(const char *store)
 static enum exit_code copy_into(const struct directory *directory, const char *file,
                                 const char *source, const char *start)
 {
-    char *path = directory_file(directory, file);
-    struct output output = {.path = path, .file = directory_create(directory, file)};
-    enum exit_code code =
-        output.file < 0
-            ? complain_of_system("cannot create", path, "check the disk and who may write there")
-            : output_finish(&output, input_copy_if(source, start, &output));
+    struct file_path path = directory_path(directory, file);
+    struct output output = {.path = path.text, .file = directory_create(directory, file)};
 
-    free(path);
-    return code;
+    if (output.file < 0)
+        return complain_of_system("cannot create", path.text,
+                                  "check the disk and who may write there");
+    return output_finish(&output, input_copy_if(source, start, &output));
 }
 
 /* The store of a node that has crashed has its last writes in SQLite's log. That lies beside the
@@ -210,7 +204,7 @@ enum exit_code files_open_copy(const struct directory *directory, const char *fi
                                const char *backup, struct files *ret_files)
 {
     char explanation[1024] = "";
-    char *path = directory_file(directory, file);
+    struct file_path path = directory_path(directory, file);
     struct files files = {};
     enum exit_code code;
     int error;
@@ -218,12 +212,12 @@ enum exit_code files_open_copy(const struct directory *directory, const char *fi
     remove_at_signal(directory, file);
     code = copy_store(directory, file, backup);
     if (code == EXIT_OK) {
-        error = sqlite_store_open(directory_files(directory), path, GOSSIP_SQLITE_OPEN, explanation,
-                                  sizeof(explanation), &files.store);
+        error = sqlite_store_open(directory_files(directory), path.text, GOSSIP_SQLITE_OPEN,
+                                  explanation, sizeof(explanation), &files.store);
         if (error >= 0)
             error = open_public(&files);
         if (error < 0)
-            complain_of_copy(input_name(backup), path,
+            complain_of_copy(input_name(backup), path.text,
                              files.store ? files.store->ops->explain(files.store) : explanation,
                              error);
         code = error == GOSSIP_ERR_FOREIGN ? EXIT_DAMAGED : exit_for(error);
@@ -231,7 +225,6 @@ enum exit_code files_open_copy(const struct directory *directory, const char *fi
     if (code != EXIT_OK)
         files_close(&files);
     *ret_files = files;
-    free(path);
     return code;
 }
 
@@ -260,47 +253,40 @@ enum exit_code files_use_backup(const char *backup,
     return code;
 }
 
-static int take_double(void *context, const struct gossip_record *record)
+static int take_meta(void *context, const struct gossip_record *record)
 {
-    bool *has_double = context;
+    struct gossip_meta_record *wanted = context;
 
-    if (record->kind == GOSSIP_RECORD_META && strcmp(record->as.meta.name, "cloned") == 0)
-        *has_double = record->as.meta.bytes == nullptr && record->as.meta.number != 0;
+    if (record->kind == GOSSIP_RECORD_META && strcmp(record->as.meta.name, wanted->name) == 0)
+        wanted->number = record->as.meta.bytes ? 0 : record->as.meta.number;
     return record->kind != GOSSIP_RECORD_META; /* Stop after these: meta records come first. */
+}
+
+int files_read_meta(struct gossip_store *store, const char *name, uint64_t *ret_number)
+{
+    struct gossip_meta_record wanted = {.name = name};
+    int result = store->ops->load(store, take_meta, &wanted);
+
+    *ret_number = wanted.number;
+    return result < 0 ? result : GOSSIP_OK;
 }
 
 int files_has_double(struct gossip_store *store, bool *ret_has_double)
 {
-    bool has_double = false;
-    int result = store->ops->load(store, take_double, &has_double);
+    uint64_t cloned;
+    int error = files_read_meta(store, "cloned", &cloned);
 
-    *ret_has_double = has_double;
-    return result < 0 ? result : GOSSIP_OK;
-}
-
-struct past {
-    bool has_run;
-    bool was_complete;
-};
-
-static int take_past(void *context, const struct gossip_record *record)
-{
-    struct past *past = context;
-
-    if (record->kind != GOSSIP_RECORD_META)
-        return 1;
-    if (strcmp(record->as.meta.name, "boot") == 0)
-        past->has_run = record->as.meta.number > 0;
-    if (strcmp(record->as.meta.name, "stage") == 0)
-        past->was_complete = record->as.meta.number == FILL_DONE;
-    return 0;
+    *ret_has_double = cloned != 0;
+    return error;
 }
 
 bool files_may_lack_values(struct gossip_store *store)
 {
-    struct past past = {};
+    uint64_t boot;
+    uint64_t stage;
 
-    return store->ops->load(store, take_past, &past) >= 0 && past.has_run && !past.was_complete;
+    return files_read_meta(store, "boot", &boot) == GOSSIP_OK && boot > 0 &&
+           files_read_meta(store, "stage", &stage) == GOSSIP_OK && stage != FILL_DONE;
 }
 
 void files_close(struct files *files)

@@ -19,10 +19,8 @@ struct files {
     struct gossip *gossip;
 };
 
-/* Prints errors. But with ret_locked, if another process uses the store, it writes the message
- * there, and returns EXIT_LOCKED. */
-enum exit_code files_open(const struct directory *directory, struct explanation *ret_locked,
-                          struct files *ret_files);
+/* Prints errors. */
+enum exit_code files_open(const struct directory *directory, struct files *ret_files);
 
 /* The same, but it prints nothing, and returns an enum gossip_error. */
 int files_try(const struct directory *directory, struct explanation *explanation,
@@ -40,6 +38,9 @@ enum exit_code files_use_backup(const char *backup,
                                 void *context);
 
 void files_close(struct files *files);
+
+/* Reads the number of a meta record; 0 if there is none. Returns an error of the store. */
+int files_read_meta(struct gossip_store *store, const char *name, uint64_t *ret_number);
 
 /* Whether the node has stopped because another process used its key. Such a node does not
  * go on until `gossip recover` has told it whether it is the original or the copy. Returns

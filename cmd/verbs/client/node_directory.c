@@ -32,10 +32,8 @@ char *directory_file(const struct directory *directory, const char *name)
 {
     char *path;
 
-    if (asprintf(&path, "%s/%s", directory->path, name) < 0) {
-        complain("no memory for a path; free some and try again");
-        exit(EXIT_MEMORY);
-    }
+    if (asprintf(&path, "%s/%s", directory->path, name) < 0)
+        exit(complain_of_memory("no memory for a path"));
     return path;
 }
 
@@ -94,7 +92,7 @@ enum exit_code directory_cluster_text(const char *node_path, const char *path,
     struct gossip_cluster *cluster;
     struct directory directory;
     enum exit_code code;
-    char *own = nullptr;
+    struct file_path own;
     bool has_own = false;
 
     ret_text[0] = '\0';
@@ -106,14 +104,13 @@ enum exit_code directory_cluster_text(const char *node_path, const char *path,
         if (code != EXIT_OK)
             return code;
         code = directory_has(&directory, DIRECTORY_CLUSTER, &has_own);
-        if (has_own)
-            path = own = directory_file(&directory, DIRECTORY_CLUSTER);
+        own = directory_path(&directory, DIRECTORY_CLUSTER);
+        path = own.text;
         directory_close(&directory);
         if (code != EXIT_OK || !has_own)
             return code;
     }
     code = directory_cluster(path, &cluster);
-    free(own);
     if (code != EXIT_OK)
         return code;
     gossip_cluster_to_text(cluster, ret_text);

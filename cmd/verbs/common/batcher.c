@@ -7,6 +7,7 @@
 #include "cmd/base/console/complain.h"
 #include "cmd/lab/base/allocate.h"
 #include "cmd/server/answers/json.h"
+#include "cmd/verbs/common/keyed.h"
 
 /* Escapes can double the bytes of keys and values, and each line has a few more. */
 constexpr int BYTES_MAX = API_BODY_MAX / 2 - 32 * BATCHER_ROWS_MAX;
@@ -170,16 +171,6 @@ static enum exit_code request_batch(struct batcher *batcher, struct text *ret_an
     return code;
 }
 
-/* A delete cannot name all the later writes of its key. They have replaced the listed value. */
-static void tell_spared(const char *key)
-{
-    struct text name = {};
-
-    text_add_quoted(&name, key);
-    complain("%s was written many times meanwhile, and stays", room_text(&name));
-    text_clear(&name);
-}
-
 /* Takes a line for each row. Only the rows that must be repeated alone still wait afterwards. */
 static enum exit_code take_lines(struct batcher *batcher, char *lines, enum exit_code of_request)
 {
@@ -197,7 +188,10 @@ static enum exit_code take_lines(struct batcher *batcher, char *lines, enum exit
         if (begins(line, UNMET) && item->row.follows && has_failed_condition)
             continue;
         if (begins(line, UNMET) && batcher->has_seen_deletes) {
-            tell_spared(item->row.key);
+            /* A delete cannot name all the later writes of its key. They have replaced the listed
+             * value. */
+            complain("%s was written many times meanwhile, and stays",
+                     keyed_quote(item->row.key).text);
             continue;
         }
         if (begins(line, UNMET) && item->row.condition == GOSSIP_ALWAYS) {

@@ -1,10 +1,12 @@
 #include "cmd/verbs/common/keyed.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "cmd/base/console/complain.h"
 #include "cmd/base/console/output.h"
+#include "cmd/lab/base/allocate.h"
 #include "gossip/format/frame.h"
 
 void keyed_read_prefix(struct command_line *line, void *field)
@@ -39,54 +41,50 @@ static enum exit_code complain_of_answer(const struct ask *question, const char 
 }
 
 enum exit_code keyed_get(struct ask question, const char *directory, const char *key,
-                         struct text *ret_answer, struct json_values *ret_values)
+                         struct json_values *ret_values)
 {
+    struct text own = {};
+    struct text *answer = question.answer ? question.answer : &own;
     enum exit_code code;
 
     question.method = "GET";
     question.path = "/v1/value";
-    question.answer = ret_answer;
+    question.answer = answer;
     ask_add(&question, "key", key);
     code = ask(&question, directory);
-    if (code != EXIT_OK || json_read_values(ret_answer->data, ret_answer->size, ret_values))
-        return code;
-    return complain_of_answer(&question, directory);
+    if (code == EXIT_OK && !json_read_values(answer->data, answer->size, ret_values))
+        code = complain_of_answer(&question, directory);
+    text_clear(&own);
+    return code;
 }
 
-struct lines {
-    keyed_line_taker *take;
-    void *taker;
-    struct text line;
-    bool is_unreadable;
-};
-
-static bool take_block(void *taker, const char *data, size_t size)
+bool keyed_take_lines(void *taker, const char *data, size_t size)
 {
-    struct lines *lines = taker;
+    struct keyed_lines *lines = taker;
 
-    for (const char *end; !lines->is_unreadable && (end = memchr(data, '\n', size)) != nullptr;
+    for (const char *end; !lines->has_stopped && (end = memchr(data, '\n', size)) != nullptr;
          data = end + 1) {
         text_add_bytes(&lines->line, data, (size_t)(end - data));
-        lines->is_unreadable =
+        lines->has_stopped =
             lines->line.failed || !lines->take(lines->taker, lines->line.data, lines->line.size);
         lines->line.size = 0;
         size -= (size_t)(end + 1 - data);
     }
     text_add_bytes(&lines->line, data, size);
-    return !lines->is_unreadable;
+    return !lines->has_stopped;
 }
 
 enum exit_code keyed_ask_lines(struct ask question, const char *directory, keyed_line_taker *take,
                                void *taker)
 {
-    struct lines lines = {.take = take, .taker = taker};
+    struct keyed_lines lines = {.take = take, .taker = taker};
     enum exit_code code;
 
-    question.take = take_block;
+    question.take = keyed_take_lines;
     question.taker = &lines;
     code = ask(&question, directory);
     text_clear(&lines.line);
-    return code == EXIT_OK && lines.is_unreadable ? complain_of_answer(&question, directory) : code;
+    return code == EXIT_OK && lines.has_stopped ? complain_of_answer(&question, directory) : code;
 }
 
 struct printing {
@@ -122,6 +120,17 @@ void keyed_read_once(struct command_line *line, void *field)
     if (!*line->value || strlen(line->value) > GOSSIP_ONCE_MAX)
         command_line_refuse(line, "--once takes an ID of 1 to %d bytes", GOSSIP_ONCE_MAX);
     option_read_text(line, field);
+}
+
+struct quoted_key keyed_quote(const char *key)
+{
+    struct quoted_key quoted;
+    struct text text = {};
+
+    text_add_quoted(&text, key);
+    snprintf(quoted.text, sizeof(quoted.text), "%s", room_text(&text));
+    text_clear(&text);
+    return quoted;
 }
 
 enum exit_code keyed_complain_of_none(const char *key)

@@ -26,10 +26,10 @@ option_reader keyed_read_once;
 bool keyed_check(struct command_line *line, const char *key);
 bool keyed_check_prefix(struct command_line *line, const char *prefix);
 
-/* Asks for the values of key; question has what else the request needs. ret_answer gets them as
- * JSON. Clear both results in any case. */
+/* Asks for the values of key; question has what else the request needs. question.answer, if it is
+ * set, gets them as JSON. Clear ret_values in any case. */
 enum exit_code keyed_get(struct ask question, const char *directory, const char *key,
-                         struct text *ret_answer, struct json_values *ret_values);
+                         struct json_values *ret_values);
 
 /* Asks, and passes each line of the answer to take, without its newline. take returns false if it
  * cannot read the line, which is then an error. */
@@ -37,9 +37,25 @@ typedef bool keyed_line_taker(void *taker, const char *line, size_t size);
 enum exit_code keyed_ask_lines(struct ask question, const char *directory, keyed_line_taker *take,
                                void *taker);
 
+/* For a caller that words its own errors: keyed_take_lines() is a take for struct ask, and this is
+ * its taker. Set the first two fields, and clear line afterwards. */
+struct keyed_lines {
+    keyed_line_taker *take;
+    void *taker;
+    struct text line;
+    bool has_stopped; /* take has returned false, or line has failed. */
+};
+bool keyed_take_lines(void *taker, const char *data, size_t size);
+
 /* Like ask(), and tells whether the answer had any bytes. */
 enum exit_code keyed_ask_and_print(struct ask question, const char *directory,
                                    bool *ret_has_printed);
+
+/* A key as one word of a shell, for a message. Ends the process if there is no memory. */
+struct quoted_key {
+    char text[4 * GOSSIP_VALUE_KEY_MAX + sizeof("$''")];
+};
+struct quoted_key keyed_quote(const char *key);
 
 /* Says that key has no value. Returns EXIT_NO. */
 enum exit_code keyed_complain_of_none(const char *key);

@@ -11,6 +11,7 @@
 #include "cmd/base/console/complain.h"
 #include "cmd/verbs/client/node_directory.h"
 #include "store/base/lock.h"
+#include "store/base/new_file.h"
 
 constexpr int COPY_BLOCK = 65536;
 constexpr int STAMPS_MAX = 100;
@@ -33,7 +34,7 @@ constexpr int NAME_SIZE = 128;
 
 static enum exit_code move(const struct directory *directory, const char *from, const char *to)
 {
-    if (directory_rename(directory, from, to) || errno == ENOENT)
+    if (new_file_rename(directory->descriptor, from, to) || errno == ENOENT)
         return EXIT_OK;
     return complain_of_system("cannot move aside", from, "check who may write to the directory");
 }
@@ -41,22 +42,15 @@ static enum exit_code move(const struct directory *directory, const char *from, 
 enum exit_code aside_lock(const struct directory *directory, int *ret_lock)
 {
     struct explanation explanation;
-    char *lock_path;
-    char *path;
     int error = node_files_are_shared(directory->descriptor)
                     ? node_files_check(directory->descriptor, directory->path, &explanation)
                     : GOSSIP_OK;
 
-    if (error < 0)
-        return exit_for(complain_of(error, &explanation));
-    lock_path = directory_file(directory, DIRECTORY_STORE ".lock");
-    path = directory_file(directory, DIRECTORY_STORE);
-    error = lock_acquire(lock_path, path, directory->owner, ret_lock, &explanation);
-    free(lock_path);
-    free(path);
-    if (error < 0)
-        complain("%s", explanation.text);
-    return exit_for(error);
+    if (error >= 0)
+        error = lock_acquire(directory_path(directory, DIRECTORY_STORE ".lock").text,
+                             directory_path(directory, DIRECTORY_STORE).text, directory->owner,
+                             ret_lock, &explanation);
+    return exit_explained(error, &explanation);
 }
 
 enum exit_code aside_is_pending(const struct directory *directory, bool *ret_pending)
@@ -123,10 +117,7 @@ static enum exit_code copy(const struct directory *directory, const char *from, 
             count = pass_over(in, block);
         if (count < 0)
             break;
-        for (ssize_t done = 0, part; done < count && written; done += part) {
-            part = write(out, block + done, (size_t)(count - done));
-            written = part > 0;
-        }
+        written = new_file_fill(out, block, (size_t)count);
     }
     free(block);
     if (out >= 0 && close(out) < 0)

@@ -128,10 +128,8 @@ static enum exit_code fetch_values(struct reloading *reloading)
         text_clear(&reloading->cursor);
         text_add_bytes(&reloading->cursor, cursor, strcspn(cursor, VIEW_CURSOR_END));
     }
-    if (reloading->values.failed || reloading->cursor.failed) {
-        complain("no memory for the values; free some and try again");
-        return EXIT_MEMORY;
-    }
+    if (reloading->values.failed || reloading->cursor.failed)
+        return complain_of_memory("no memory for the values");
     return code == EXIT_OK && reloading->keys_size == 0 ? EXIT_NO_NODE : code;
 }
 

@@ -39,10 +39,8 @@ enum exit_code view_follower_ask(struct view_follower *follower, struct ask ques
     question.taker = follower;
     question.reconnect = follower->reconnects ? &follower->reconnect : nullptr;
     code = ask(&question, follower->directory);
-    if (follower->lines.failed) {
-        complain("no memory for a value; free some and try again");
-        code = EXIT_MEMORY;
-    }
+    if (follower->lines.failed)
+        code = complain_of_memory("no memory for a value");
     text_clear(&follower->lines);
     return code;
 }

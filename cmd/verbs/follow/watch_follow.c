@@ -5,7 +5,6 @@
 #include <inttypes.h>
 #include <poll.h>
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/inotify.h>
@@ -52,8 +51,7 @@ static void end(struct watch *watch, enum exit_code code)
 
 static void end_without_memory(struct watch *watch)
 {
-    complain("no memory to watch with; free some and try again");
-    end(watch, EXIT_MEMORY);
+    end(watch, complain_of_memory("no memory to watch with"));
 }
 
 static bool awaits_reader(const struct watch *watch)
@@ -135,13 +133,10 @@ static void save(struct watch *watch)
 /* How long until we must save the cursor; -1: nothing to save. */
 static int save_timeout_ms(const struct watch *watch)
 {
-    uint64_t due_ms = watch->saved_ms + SAVE_MS;
-    uint64_t now = now_ms();
-
     if (!(watch->is_unsaved && watch->file) &&
         !(watch->follows_pipe && watch->unconfirmed_count > 0))
         return -1;
-    return now >= due_ms ? 0 : (int)(due_ms - now);
+    return timeout_until(watch->saved_ms + SAVE_MS);
 }
 
 /* Each line on standard input confirms the next event. */
@@ -292,19 +287,11 @@ static void await_pipe(struct watch *watch)
     }
 }
 
-/* An http_source of http_reader.h. */
-static ssize_t read_node(void *context, void *buffer, size_t capacity)
+static bool await_node(void *context)
 {
     struct watch *watch = context;
-    ssize_t count;
 
-    do {
-        if (!wait_ready(watch, watch->client.socket, POLLIN))
-            return -1;
-        count = recv(watch->client.socket, buffer, capacity, MSG_DONTWAIT);
-    } while (count < 0 && (errno == EINTR || errno == EAGAIN));
-    /* If the node was killed, the connection is reset or just ends. */
-    return count < 0 && errno == ECONNRESET ? 0 : count;
+    return wait_ready(watch, watch->client.socket, POLLIN);
 }
 
 /* ---- Output. ---- */
@@ -511,11 +498,8 @@ static void refuse(struct watch *watch, const struct http_head *head)
     bool from_file = watch->file && head->status == 400 && watch->cursor.size > 0;
     struct text body = {};
     struct text message = {};
-    char block[4096];
-    int count;
 
-    while ((count = client_body(&watch->client, block, sizeof(block))) > 0)
-        text_add_bytes(&body, block, (size_t)count);
+    client_whole_body(&watch->client, SIZE_MAX, &body);
     if (watch->ended) {
         text_clear(&body);
         return;
@@ -540,7 +524,6 @@ static enum exit_code follow(struct watch *watch)
     /* Who only looks at the events is told of a loss, and looks on. */
     bool is_owed = !watch->accepts_loss && (watch->file || watch->after || watch->program.words);
     bool is_strict = watch->is_strict || (is_owed && watch->has_place);
-    char number[24];
     struct text target = {};
     struct http_head head;
     char *block = malloc(BLOCK_SIZE);
@@ -560,9 +543,8 @@ static enum exit_code follow(struct watch *watch)
         client_add_argument(&target, "key", watch->key);
     if (after && !is_long)
         client_add_argument(&target, "after", after);
-    snprintf(number, sizeof(number), "%" PRIu64, watch->left);
     if (watch->left != ALL)
-        client_add_argument(&target, "count", number);
+        client_add_number(&target, "count", watch->left);
     if (!watch->json && colour_is_wanted(STDOUT_FILENO))
         client_add_argument(&target, "colour", "1");
     if (!block || target.failed) {
@@ -570,7 +552,8 @@ static enum exit_code follow(struct watch *watch)
     } else {
         client_send(&watch->client, "GET", target.data, !watch->json, is_long ? after : nullptr,
                     is_long ? strlen(after) : 0);
-        http_reader_start(&watch->client.reader, read_node, watch);
+        watch->client.await = await_node;
+        watch->client.awaiter = watch;
         watch->line.size = 0;
         count = client_head(&watch->client, &head);
         if (count == HTTP_ERR_AWAY) {

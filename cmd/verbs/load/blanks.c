@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cmd/lab/base/allocate.h"
+#include "gossip/base/crypto.h"
 
 /* How a key was written first. A pipe can be long, so only a hash of the key is kept. */
 struct load_spelling {
@@ -14,13 +15,10 @@ struct load_spelling {
     uint16_t after;
 };
 
-/* FNV-1a. */
 static uint64_t hash_of(const char *key)
 {
-    uint64_t hash = 0xcbf29ce484222325;
+    uint64_t hash = gossip_table_hash(key, strlen(key));
 
-    for (; *key; key++)
-        hash = (hash ^ (unsigned char)*key) * 0x100000001b3;
     return hash ? hash : 1;
 }
 

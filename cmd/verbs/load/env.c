@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cmd/lab/base/allocate.h"
+#include "cmd/verbs/load/likeness.h"
 #include "gossip/base/typed.h"
 
 #define OR_QUOTE "or put single quotes around the value to keep it as it is"
@@ -157,9 +158,7 @@ static bool read_setting(struct load_env *env, const char *line, struct json_val
     if (env->has_variable)
         load_list_name(env->variables, row->key);
     row->items = room_new(sizeof(*row->items));
-    row->items[row->count++] =
-        (struct json_value){.data = (uint8_t *)room_copy(room_text(&env->value), env->value.size),
-                            .size = env->value.size};
+    row->items[row->count++] = load_value_of(room_text(&env->value), env->value.size);
     return true;
 }
 

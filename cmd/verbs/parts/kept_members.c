@@ -178,7 +178,7 @@ static int give_peers(const struct files *files, const struct text *peers)
 enum exit_code kept_members_give(const struct directory *directory, const struct kept_members *kept)
 {
     struct files files = {};
-    enum exit_code code = kept->records.size > 0 ? files_open(directory, nullptr, &files) : EXIT_OK;
+    enum exit_code code = kept->records.size > 0 ? files_open(directory, &files) : EXIT_OK;
     int error = GOSSIP_OK;
 
     if (*kept->fault.text)

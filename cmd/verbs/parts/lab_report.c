@@ -27,13 +27,11 @@ static enum exit_code announce(const struct run_wish *wish, const char *path, co
 static enum exit_code write_page(const struct folder *folder, struct output *output)
 {
     struct text page = {};
-    enum exit_code code = EXIT_MEMORY;
+    enum exit_code code;
 
     page_write(folder, &page);
-    if (page.failed)
-        complain("lab: no memory for the page; free some and try again");
-    else
-        code = output_write(output, page.data, page.size);
+    code = page.failed ? complain_of_memory("lab: no memory for the page")
+                       : output_write(output, page.data, page.size);
     text_clear(&page);
     return code;
 }

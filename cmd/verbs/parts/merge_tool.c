@@ -18,6 +18,8 @@ constexpr int FIRST_FILE = 4; /* Among the arguments: sh -c SCRIPT sh FILE... */
 /* The first file gets this time, in the year 2000. Another time shows that it was saved. */
 constexpr int UNSAVED_SECONDS = 946684800;
 
+#define NO_MEMORY "no memory to run the command with"
+
 struct merge {
     struct merge_tool *tool;
     char *place;
@@ -27,12 +29,6 @@ struct merge {
     sigset_t signals;    /* Blocked while there are files. */
     sigset_t before;
 };
-
-static enum exit_code complain_of_memory(void)
-{
-    complain("no memory to run the command with; free some and try again");
-    return EXIT_MEMORY;
-}
 
 static enum exit_code write_file(const char *path, const void *data, size_t size)
 {
@@ -50,7 +46,8 @@ static enum exit_code add_file(struct merge *merge, size_t index, const struct j
     for (const char *letter = value->dot; *letter; letter++)
         text_add_bytes(&path, isalnum((unsigned char)*letter) ? letter : "-", 1);
     merge->arguments[FIRST_FILE + index] = path.data;
-    return path.failed ? complain_of_memory() : write_file(path.data, value->data, value->size);
+    return path.failed ? complain_of_memory(NO_MEMORY)
+                       : write_file(path.data, value->data, value->size);
 }
 
 /* The highest of $1 to $9 that the shell would replace in a command; SIZE_MAX for $@ or $*; 0 for
@@ -105,7 +102,7 @@ static enum exit_code prepare(struct merge *merge, const struct json_value *valu
     text_add(&merge->script, named == 0 ? " \"$@\"" : "");
     text_print(&merge->printed, "%s/printed", merge->place);
     if (merge->script.failed || merge->printed.failed)
-        return complain_of_memory();
+        return complain_of_memory(NO_MEMORY);
     merge->arguments[0] = shell;
     merge->arguments[1] = option;
     merge->arguments[2] = merge->script.data;
@@ -223,7 +220,7 @@ enum exit_code merge_tool_run(struct merge_tool *tool, const struct json_value *
     bool has_run;
 
     if (!arguments)
-        return complain_of_memory();
+        return complain_of_memory(NO_MEMORY);
     child_signals(&merge.signals);
     sigaddset(&merge.signals, SIGQUIT);
     sigprocmask(SIG_BLOCK, &merge.signals, &merge.before);

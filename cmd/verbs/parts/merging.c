@@ -84,8 +84,7 @@ enum exit_code merging_run(struct merging *merging, const struct json_values *va
         text_add_bytes(ret_merged, values->items[0].data, values->items[0].size);
         if (!ret_merged->failed)
             return EXIT_OK;
-        complain("resolve: no memory to merge with; free some and try again");
-        return EXIT_MEMORY;
+        return complain_of_memory("resolve: no memory to merge with");
     }
     if (!merging->with_base)
         return merge_tool_run(&merging->tool, values->items, values->count, ret_merged);
@@ -142,12 +141,7 @@ enum exit_code merging_write(const struct merging *merging, const struct json_va
 
 enum exit_code merging_read(const struct merging *merging, struct json_values *ret_values)
 {
-    struct text answer = {};
-    enum exit_code code = keyed_get(merging->question, merging->line->directory, merging->tool.key,
-                                    &answer, ret_values);
-
-    text_clear(&answer);
-    return code;
+    return keyed_get(merging->question, merging->line->directory, merging->tool.key, ret_values);
 }
 
 bool merging_repeats(const struct json_values *values, const void *data, size_t size)

@@ -9,6 +9,7 @@
 #include "cmd/lab/picture/export/writer.h"
 #include "cmd/server/answers/json.h"
 #include "cmd/verbs/common/ask.h"
+#include "cmd/verbs/common/keyed.h"
 #include "gossip/base/hex.h"
 
 /* A picture is in memory, with a counter for each event and author. */
@@ -19,7 +20,6 @@ struct log {
     struct writer writer;
     struct picture picture;
     enum export_format format;
-    struct text line;  /* What has arrived of the next line. */
     uint32_t *by_name; /* Authors. */
     size_t by_name_capacity;
     struct counts clock; /* Of the present line. */
@@ -131,12 +131,13 @@ static enum exit_code check_size(const struct picture *picture)
     return EXIT_NO;
 }
 
-static enum exit_code take_line(struct log *log)
+static bool take_line(void *context, const char *line, size_t size)
 {
+    struct log *log = context;
     struct json_logged logged;
     enum exit_code code = EXIT_OK;
 
-    if (!json_read_logged(log->line.data, log->line.size, see_counter, log, &logged)) {
+    if (!json_read_logged(line, size, see_counter, log, &logged)) {
         complain("log: cannot read an event in the node's answer; look at `gossip log --json`");
         code = EXIT_INPUT_OUTPUT;
     } else if (log->format == EXPORT_CSV) {
@@ -147,26 +148,7 @@ static enum exit_code take_line(struct log *log)
     }
     json_event_clear(&logged.event);
     counts_clear(&log->clock);
-    log->line.size = 0;
-    return code;
-}
-
-static bool take_block(void *context, const char *data, size_t size)
-{
-    struct log *log = context;
-
-    while (size > 0 && writer_goes_on(&log->writer)) {
-        const char *end = memchr(data, '\n', size);
-        size_t part = end ? (size_t)(end - data) + 1 : size;
-
-        text_add_bytes(&log->line, data, part);
-        if (log->line.failed)
-            log->writer.text.failed = true;
-        else if (end)
-            log->writer.code = take_line(log);
-        data += part;
-        size -= part;
-    }
+    log->writer.code = code;
     return writer_goes_on(&log->writer);
 }
 
@@ -197,15 +179,17 @@ enum exit_code export_log(const struct ask *request, const char *directory,
 {
     struct log log = {.writer = {.picture = &log.picture, .is_log = true, .output = output},
                       .format = format};
+    struct keyed_lines lines = {.take = take_line, .taker = &log};
     struct ask in_blocks = *request;
     enum exit_code code;
 
     in_blocks.plain = false;
-    in_blocks.take = take_block;
-    in_blocks.taker = &log;
+    in_blocks.take = keyed_take_lines;
+    in_blocks.taker = &lines;
     if (format == EXPORT_CSV)
         text_add(&log.writer.text, "time,event,author,seq,kind,key,data,clock,hash,supersedes\n");
     code = ask(&in_blocks, directory);
+    log.writer.text.failed |= lines.line.failed;
     if (code != EXIT_OK)
         log.writer.code = code;
     if (format != EXPORT_CSV && writer_goes_on(&log.writer)) {
@@ -214,7 +198,7 @@ enum exit_code export_log(const struct ask *request, const char *directory,
     }
     code = writer_finish(&log.writer);
     picture_clear(&log.picture);
-    text_clear(&log.line);
+    text_clear(&lines.line);
     free(log.by_name);
     return code;
 }

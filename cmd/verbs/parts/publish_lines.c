@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <poll.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -19,10 +18,7 @@ constexpr int CURSORS_MAX = 4 << 20;
 
 struct lines {
     const char *directory;
-    const char *seen;
-    bool plain;
-    uint64_t received_by;
-    uint32_t timeout_ms;
+    const struct ask *question; /* What the options ask for. */
     char *data; /* Input that is not published yet; has room for API_BODY_MAX bytes. */
     size_t size;
     bool begun;       /* We have checked the start of the input for a byte-order mark. */
@@ -63,7 +59,7 @@ static enum exit_code read_more(struct lines *lines)
  * input, a last line without a newline counts too. */
 static size_t next_lines(const struct lines *lines, size_t *ret_size)
 {
-    size_t cursor_size = lines->seen ? strlen(lines->seen) : 0;
+    size_t cursor_size = lines->question->seen ? strlen(lines->question->seen) : 0;
     size_t count = 0;
     size_t size = 0;
 
@@ -183,21 +179,22 @@ static enum exit_code publish_some(struct lines *lines, size_t count, size_t siz
                "lines up to %" PRIu64 " were written, and the %zu after them may or may not be: "
                "look with `gossip log` before publishing them again",
                lines->written, count);
-    code = ask(&(struct ask){.method = "POST",
-                             .path = "/v1/events",
-                             .arguments = {{"lines", "1"}},
-                             .body = lines->data,
-                             .size = size,
-                             .seen = lines->seen,
-                             .plain = lines->plain,
-                             .received_by = lines->received_by,
-                             .retry_ms = lines->received_by > 0 ? lines->timeout_ms : 0,
-                             .answer = &answer,
-                             .whole = true,
-                             .quiet = lines->written > 0,
-                             .writes = true,
-                             .unsure = unsure.failed ? nullptr : unsure.data},
-               lines->directory);
+    code = ask(
+        &(struct ask){.method = "POST",
+                      .path = "/v1/events",
+                      .arguments = {{"lines", "1"}},
+                      .body = lines->data,
+                      .size = size,
+                      .seen = lines->question->seen,
+                      .plain = lines->question->plain,
+                      .received_by = lines->question->received_by,
+                      .retry_ms = lines->question->received_by > 0 ? lines->question->retry_ms : 0,
+                      .answer = &answer,
+                      .whole = true,
+                      .quiet = lines->written > 0,
+                      .writes = true,
+                      .unsure = unsure.failed ? nullptr : unsure.data},
+        lines->directory);
     if (code == EXIT_NO_NODE && answer.size == 0 && lines->written > 0)
         complain("publish: no node is running on %s any more; the first %" PRIu64
                  " lines were written, and nothing after them",
@@ -214,42 +211,30 @@ static enum exit_code publish_some(struct lines *lines, size_t count, size_t siz
 }
 
 /* A request with many lines cannot be repeated, since some may be written. So wait beforehand. */
-static enum exit_code wait_for_seen(const struct lines *lines)
+static enum exit_code wait_for_seen(const char *directory, const struct ask *question)
 {
-    struct text answer = {};
-    enum exit_code code;
-    char timeout[16];
+    struct ask waiting = {.method = "GET",
+                          .path = "/v1/wait",
+                          .body = question->seen,
+                          .size = strlen(question->seen),
+                          .patience_ms = (int)question->retry_ms + 60000,
+                          .drops_answer = true};
 
-    snprintf(timeout, sizeof(timeout), "%" PRIu32, lines->timeout_ms);
-    code = ask(&(struct ask){.method = "GET",
-                             .path = "/v1/wait",
-                             .arguments = {{"timeout_ms", timeout}},
-                             .body = lines->seen,
-                             .size = strlen(lines->seen),
-                             .patience_ms = (int)lines->timeout_ms + 60000,
-                             .answer = &answer},
-               lines->directory);
-    text_clear(&answer);
-    return code;
+    ask_add_timeout(&waiting, question->retry_ms);
+    return ask(&waiting, directory);
 }
 
 enum exit_code publish_lines(const char *directory, const struct ask *question)
 {
     const char *seen = question->seen;
-    struct lines lines = {.directory = directory,
-                          .seen = seen,
-                          .plain = question->plain,
-                          .received_by = question->received_by,
-                          .timeout_ms = question->retry_ms,
-                          .data = malloc(API_BODY_MAX)};
+    struct lines lines = {
+        .directory = directory, .question = question, .data = malloc(API_BODY_MAX)};
     enum exit_code code = EXIT_OK;
 
-    if (!lines.data) {
-        complain("publish: no memory for the lines; free some and try again");
-        return EXIT_MEMORY;
-    }
+    if (!lines.data)
+        return complain_of_memory("publish: no memory for the lines");
     if (seen && seen[strspn(seen, "\r\n")]) /* An empty one is refused with the first line. */
-        code = wait_for_seen(&lines);
+        code = wait_for_seen(directory, question);
     while (code == EXIT_OK && !(lines.ended && lines.size == 0)) {
         size_t size;
         size_t count;

@@ -70,11 +70,7 @@ static bool take_conflict(void *taker, const char *line, size_t size)
 
 static void skip(struct settling *settling, const char *key, const char *why)
 {
-    struct text name = {};
-
-    text_add_quoted(&name, key);
-    complain("resolve: %s %s, and is skipped", room_text(&name), why);
-    text_clear(&name);
+    complain("resolve: %s %s, and is skipped", keyed_quote(key).text, why);
     settling->skipped++;
 }
 
@@ -145,11 +141,7 @@ static enum exit_code merge(struct merging *merging, struct conflict *conflict)
 
 static enum exit_code note_failure(struct settling *settling, const char *key)
 {
-    struct text name = {};
-
-    text_add_quoted(&name, key);
-    complain("resolve: %s stays in conflict", room_text(&name));
-    text_clear(&name);
+    complain("resolve: %s stays in conflict", keyed_quote(key).text);
     return ++settling->failed >= FIRST_FAILURES_MAX && settling->merged == 0 ? EXIT_NO : EXIT_OK;
 }
 
