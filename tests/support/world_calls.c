@@ -1,6 +1,7 @@
 /* What a node's program writes and reads, and checks of what it reads. */
 #include "tests/support/worlds.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #include "cmd/lab/sim/world/world_state.h"
@@ -71,8 +72,11 @@ void world_check_census(struct world *world, unsigned number)
     count = error < 0 ? nullptr : census_last(node->gossip);
     if (count != nullptr && (count->keys != all[0] || count->conflicts != all[1] ||
                              known[1] != all[1] || known[2] != all[2]))
-        checker_report(world->checker, INVARIANT_VALUES,
-                       "n%u counts or lists other keys or conflicts than it has", number + 1);
+        checker_report(
+            world->checker, INVARIANT_VALUES,
+            "n%u has %" PRIu64 " keys and %" PRIu64 " + %" PRIu64 " conflicts, but counts %" PRIu64
+            " and %" PRIu64 ", and lists %" PRIu64 " + %" PRIu64,
+            number + 1, all[0], all[1], all[2], count->keys, count->conflicts, known[1], known[2]);
     world_end_read(node, error);
 }
 
