@@ -196,8 +196,8 @@ int gossip_values_open(struct gossip *gossip, const struct gossip_query *query,
 
 /* Shows the next value. Returns 1, or 0 at the end. Keys ascend byte by byte; of one key the newest
  * value comes first, in the same order at every node. INVALID (the size in *ret_value), INDEXING,
- * IO, DAMAGED, NOMEM; then the next call tries the same value again. PRUNED: the floor has passed
- * the moment of opening; open the values again. */
+ * IO, DAMAGED, NOMEM; then the next call tries the same value again. PRUNED: values as of the
+ * opening may be pruned by now; open the values again. */
 int gossip_values_next(struct gossip_values *values, struct gossip_value *ret_value);
 
 /* The context of a key: a short text that names all its values and deletes. A key without any has

@@ -12,7 +12,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gossip/floors/prune.h"
 #include "gossip/format/token.h"
+#include "gossip/library/handle.h"
 
 constexpr int SEEDS = 4;
 
@@ -293,6 +295,47 @@ STORY(branches_in_turns, .stores = ON_SQLITE)
     story_puts(world, 0, "b2");
     story_settle(world);
     all_show(world, "b2 a2");
+    story_end(story);
+}
+
+static struct gossip_values *open_all(struct gossip *gossip)
+{
+    const struct gossip_query all = {.size = sizeof(all), .key = "", .match = GOSSIP_MATCH_PREFIX};
+    struct gossip_values *values;
+
+    assert_int_equal(gossip_values_open(gossip, &all, &values), GOSSIP_OK);
+    return values;
+}
+
+/* A full store drops a value that a later event replaces. A reading from before that event must not
+ * take the key for missing. One from after it has lost nothing. */
+STORY(reading_notices_a_dropped_value, .stores = ON_SQLITE, .seeds = 1)
+{
+    const struct gossip_retention rules = {.size = sizeof(rules), .keep_events = 1};
+    struct gossip_pruned pruned = {.size = sizeof(pruned)};
+    struct world *world = story_begin(story, 1);
+    struct gossip *gossip = world_gossip(world, 0);
+    struct gossip_time *time = gossip->options.time;
+    struct gossip_values *before;
+    struct gossip_values *after;
+
+    story_puts(world, 0, "old");
+    before = open_all(gossip);
+    story_puts(world, 0, "new");
+    world_run(world, STORY_MINUTE_MS);
+    after = open_all(gossip);
+    checker_set_retention(world_checker(world), &rules);
+    gossip->room.quota.is_pruning = true; /* The checker reads this. */
+    assert_int_equal(
+        prune_slice(gossip->node, &rules, PRUNE_THINNING, time->ops->wall_ms(time), &pruned),
+        GOSSIP_OK);
+    gossip->room.quota.is_pruning = false;
+    checker_set_retention(world_checker(world), nullptr);
+    assert_true(gossip->node->floor.marks.is_thinned);
+    assert_int_equal(gossip_values_next(before, nullptr), GOSSIP_ERR_PRUNED);
+    assert_int_equal(gossip_values_next(after, nullptr), 1);
+    gossip_values_close(before);
+    gossip_values_close(after);
     story_end(story);
 }
 

@@ -444,7 +444,7 @@ void world_start(struct world *world, unsigned number)
     node->clock.monotonic_ms = splitmix_below(&node->lots, UINT64_C(1) << 40);
     node->clock.read_ms = 0;
     options.joins = joins;
-    options.join_count = node->joins_nobody ? 0 : list_joins(node, false, joins);
+    options.join_count = list_joins(node, false, joins);
     if (node->config != nullptr)
         world_open_server(node, &options, &without);
     add_machine(node, &options);

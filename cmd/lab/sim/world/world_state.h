@@ -173,12 +173,11 @@ struct world_node {
     bool is_restored;                  /* It has had a restore that it may not notice. */
     struct gossip_retention retention; /* As in world_keep(); size 0: none. */
     uint64_t prune_every_ms;
-    uint64_t prune_ms;      /* It does not prune before then. */
-    uint64_t store_max;     /* Of its process. */
-    uint64_t had_store_max; /* The highest of all its processes; UINT64_MAX if one had none. */
-    uint64_t started_size;  /* Of its files, when its process began. */
-    bool has_late_limit;    /* Its store has yet to come down to that. */
-    bool joins_nobody;
+    uint64_t prune_ms;           /* It does not prune before then. */
+    uint64_t store_max;          /* Of its process. */
+    uint64_t had_store_max;      /* The highest of all its processes; UINT64_MAX if one had none. */
+    uint64_t started_size;       /* Of its files, when its process began. */
+    bool has_late_limit;         /* Its store has yet to come down to that. */
     char *config;                /* As in world_configure(); NULL: it is a bare node. */
     struct world_server *server; /* Of its process; NULL if that is a bare node. */
     bool has_cluster_key;
