@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "cmd/lab/run/formula.h"
+#include "cmd/verbs/lab/run/formula.h"
 
 /* The number after key, in the first line that has mark. */
 static double number_at(const struct text *svg, const char *mark, const char *key)

@@ -1,4 +1,4 @@
-#include "cmd/lab/run/series.h"
+#include "cmd/verbs/lab/run/series.h"
 
 #include <fcntl.h>
 #include <inttypes.h>
@@ -11,7 +11,7 @@
 #include "cmd/base/console/complain.h"
 #include "cmd/base/console/output.h"
 #include "cmd/lab/base/allocate.h"
-#include "cmd/lab/run/workers.h"
+#include "cmd/verbs/lab/run/workers.h"
 
 /* Which run is next. Of n workers, each plays every nth. */
 struct turn {

@@ -1,5 +1,5 @@
 /* Guests: the commands that send requests to an experiment by hand. */
-#include "cmd/lab/hand/hand_state.h"
+#include "cmd/verbs/lab/hand/hand_state.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -5,7 +5,7 @@
 #define GOSSIP_LAB_HAND_STATE_H
 
 #include "cmd/base/directory.h"
-#include "cmd/lab/hand/hand.h"
+#include "cmd/verbs/lab/hand/hand.h"
 #include "cmd/lab/sim/play/play.h"
 
 #include <stddef.h>

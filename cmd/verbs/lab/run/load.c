@@ -1,5 +1,5 @@
 /* Reads scripts from files or from the command itself. */
-#include "cmd/lab/run/run.h"
+#include "cmd/verbs/lab/run/run.h"
 
 #include <errno.h>
 #include <string.h>
@@ -9,7 +9,7 @@
 #include "cmd/base/console/complain.h"
 #include "cmd/base/text.h"
 #include "cmd/base/text_file.h"
-#include "cmd/lab/run/ready.h"
+#include "cmd/verbs/lab/run/ready.h"
 #include "cmd/lab/sim/script/script_check.h"
 
 const struct ready_script *ready_find(const char *name)

@@ -12,7 +12,7 @@
 
 #include "cmd/base/exit.h"
 #include "cmd/base/text.h"
-#include "cmd/lab/run/sweep.h"
+#include "cmd/verbs/lab/run/sweep.h"
 #include "cmd/lab/sim/play/run_record.h"
 
 /* What the process of one script tells that of a suite. */

@@ -27,8 +27,8 @@ static int put_text(const char *path, int number)
 
 int main(int argc, char **argv)
 {
-    printf(
-        "/* Made of examples/lab/ when this was built. */\n#include \"cmd/lab/run/ready.h\"\n\n");
+    printf("/* Made of examples/lab/ when this was built. */\n#include "
+           "\"cmd/verbs/lab/run/ready.h\"\n\n");
     for (int i = 1; i < argc; i++)
         if (put_text(argv[i], i) != 0)
             return 1;

@@ -5,7 +5,7 @@
 #ifndef GOSSIP_LAB_SERIES_H
 #define GOSSIP_LAB_SERIES_H
 
-#include "cmd/lab/run/run.h"
+#include "cmd/verbs/lab/run/run.h"
 
 /* What is kept of each run. It goes through a pipe, so it holds no pointer. */
 struct played {

@@ -1,7 +1,7 @@
 /* The files by which an experiment by hand is found: a lock, a socket and a log in the directory of
  * results. */
 #include "cmd/base/console/complain.h"
-#include "cmd/lab/hand/hand_state.h"
+#include "cmd/verbs/lab/hand/hand_state.h"
 #include "cmd/lab/local/stage_local.h"
 
 #include <errno.h>

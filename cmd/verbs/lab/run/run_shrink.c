@@ -1,5 +1,5 @@
 /* The end of a run: shows its summary, and shrinks its script if it has failed. */
-#include "cmd/lab/run/run.h"
+#include "cmd/verbs/lab/run/run.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "cmd/base/console/output.h"
-#include "cmd/lab/run/reduce.h"
+#include "cmd/verbs/lab/run/reduce.h"
 
 static void tell_progress(void *, const char *line)
 {

@@ -1,4 +1,4 @@
-#include "cmd/lab/run/run.h"
+#include "cmd/verbs/lab/run/run.h"
 
 #include <inttypes.h>
 #include <signal.h>

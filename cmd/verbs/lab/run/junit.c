@@ -1,4 +1,4 @@
-#include "cmd/lab/run/junit.h"
+#include "cmd/verbs/lab/run/junit.h"
 
 #include <fcntl.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* The status of an experiment by hand. */
 #include "cmd/base/json_writer.h"
 #include "cmd/base/units.h"
-#include "cmd/lab/hand/hand_state.h"
+#include "cmd/verbs/lab/hand/hand_state.h"
 #include "cmd/lab/sim/play/lines.h"
 
 #include <inttypes.h>

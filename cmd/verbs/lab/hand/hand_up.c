@@ -1,5 +1,5 @@
 /* The commands for experiments by hand: `up`, and then a request for each line. */
-#include "cmd/lab/hand/hand_state.h"
+#include "cmd/verbs/lab/hand/hand_state.h"
 
 #include <errno.h>
 #include <fcntl.h>

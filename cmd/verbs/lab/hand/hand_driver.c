@@ -1,6 +1,6 @@
 /* The process that owns the nodes of an experiment by hand. It waits for nodes and for requests at
  * the same time. */
-#include "cmd/lab/hand/hand_state.h"
+#include "cmd/verbs/lab/hand/hand_state.h"
 
 #include <errno.h>
 #include <fcntl.h>

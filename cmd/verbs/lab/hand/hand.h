@@ -8,7 +8,7 @@
 #define GOSSIP_LAB_HAND_H
 
 #include "cmd/base/exit.h"
-#include "cmd/lab/run/run.h"
+#include "cmd/verbs/lab/run/run.h"
 
 #define HAND_OUT "gossip-lab" /* The default of --out. */
 

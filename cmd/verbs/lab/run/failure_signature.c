@@ -1,4 +1,4 @@
-#include "cmd/lab/run/failure_signature.h"
+#include "cmd/verbs/lab/run/failure_signature.h"
 
 #include <ctype.h>
 #include <stdlib.h>

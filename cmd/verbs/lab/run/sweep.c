@@ -1,4 +1,4 @@
-#include "cmd/lab/run/sweep.h"
+#include "cmd/verbs/lab/run/sweep.h"
 
 #include <assert.h>
 #include <math.h>
@@ -11,7 +11,7 @@
 #include "cmd/base/units.h"
 #include "cmd/lab/base/allocate.h"
 #include "cmd/lab/picture/export/csv.h"
-#include "cmd/lab/run/formula.h"
+#include "cmd/verbs/lab/run/formula.h"
 
 enum quantity {
     CONVERGENCE,

@@ -1,12 +1,12 @@
-#include "cmd/lab/run/reduce.h"
+#include "cmd/verbs/lab/run/reduce.h"
 
 #include <signal.h>
 #include <stdio.h>
 #include <unistd.h>
 
 #include "cmd/base/console/child.h"
-#include "cmd/lab/run/failure_signature.h"
-#include "cmd/lab/run/workers.h"
+#include "cmd/verbs/lab/run/failure_signature.h"
+#include "cmd/verbs/lab/run/workers.h"
 
 /* Nodes that have lost each other try again once a minute. */
 constexpr int PATIENCE_MS = 2 * 60 * 1000;

@@ -10,7 +10,7 @@ foreach name : ['restart', 'rolling-restart', 'split', 'split-crash', 'one-way',
   'same-twice', 'skewed-clocks', 'two-users', 'add-remove', 'two-devices', 'three-versions',
   'put-twice', 'stays-removed', 'pruned', 'leavers', 'shops', 'fleet', 'broadcast', 'convergence',
   'random-faults', 'forgotten-clock', 'rounds', 'fan-out', 'detection']
-  ready_scripts += files('../../../examples/lab' / name + '.lab')
+  ready_scripts += files('../../../../examples/lab' / name + '.lab')
 endforeach
 embed = executable('embed', 'embed.c', native: meson.is_cross_build())
 sources += custom_target('ready.c', output: 'ready.c', input: ready_scripts,

@@ -1,6 +1,6 @@
 /* Plays several scripts in turn, each in its own process: one that crashes does not stop the rest.
  */
-#include "cmd/lab/run/run.h"
+#include "cmd/verbs/lab/run/run.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,8 +14,8 @@
 #include "cmd/base/console/output.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/base/now.h"
-#include "cmd/lab/run/junit.h"
-#include "cmd/lab/run/workers.h"
+#include "cmd/verbs/lab/run/junit.h"
+#include "cmd/verbs/lab/run/workers.h"
 
 struct progress {
     struct run_wish *wish;

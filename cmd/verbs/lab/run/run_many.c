@@ -1,5 +1,5 @@
 /* Plays one script with many seeds, and sums up the results. */
-#include "cmd/lab/run/run.h"
+#include "cmd/verbs/lab/run/run.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "cmd/base/units.h"
-#include "cmd/lab/run/series.h"
+#include "cmd/verbs/lab/run/series.h"
 
 constexpr int FAILED_SHOWN_MAX = 20; /* Failed seeds to list. */
 constexpr int BAR_WIDTH = 30;

@@ -5,7 +5,7 @@
  * An expectation or a get changes nothing, so it is written when it is over. While it waits, others
  * may ask for the status or end the experiment.
  */
-#include "cmd/lab/hand/hand_state.h"
+#include "cmd/verbs/lab/hand/hand_state.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -1,6 +1,6 @@
 /* The protocol on the socket of an experiment by hand. A request is one line. An answer is an exit
  * code and two texts, for standard output and standard error. */
-#include "cmd/lab/hand/hand_state.h"
+#include "cmd/verbs/lab/hand/hand_state.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,4 +1,4 @@
-#include "cmd/lab/run/workers.h"
+#include "cmd/verbs/lab/run/workers.h"
 
 #include <math.h>
 #include <sched.h>

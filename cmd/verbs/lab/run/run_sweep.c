@@ -1,12 +1,12 @@
 /* Plays one script with every case of its parameters and every seed. */
-#include "cmd/lab/run/run.h"
+#include "cmd/verbs/lab/run/run.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "cmd/lab/run/series.h"
+#include "cmd/verbs/lab/run/series.h"
 
 struct study {
     const struct run_wish *wish;

@@ -1,4 +1,4 @@
-#include "cmd/lab/run/formula.h"
+#include "cmd/verbs/lab/run/formula.h"
 
 #include <ctype.h>
 #include <math.h>
