@@ -59,7 +59,7 @@ static bool is_told_to_end(int ms)
 
 static enum exit_code fail(const struct dev_node *node, const char *what)
 {
-    return child_complain("dev", what, node->log);
+    return child_complain(nullptr, "dev", what, node->log);
 }
 
 /* ---- Nodes. ---- */
@@ -72,8 +72,8 @@ static enum exit_code init_node(struct dev *dev, unsigned index)
 
     snprintf(name, sizeof(name), "n%u", index + 1);
     snprintf(cluster, sizeof(cluster), "%s/cluster.key", dev->nodes[0].directory);
-    return child_init_with(nullptr, "dev", node->directory, name, index ? cluster : nullptr,
-                           node->log);
+    return child_init_with(nullptr, nullptr, "dev", node->directory, name,
+                           index ? cluster : nullptr, node->log);
 }
 
 /* Finds the node's address in its log. Returns false if it is not there yet. */
@@ -162,7 +162,7 @@ static enum exit_code await_step(const struct dev *dev, unsigned index, bool *re
 
 static enum exit_code make_root(struct dev *dev)
 {
-    enum exit_code code = child_make_place("dev", "gossip-dev", &dev->root);
+    enum exit_code code = child_make_place(nullptr, "dev", "gossip-dev", &dev->root);
 
     for (unsigned i = 0; i < dev->count && code == EXIT_OK; i++) {
         snprintf(dev->nodes[i].directory, PATH_SIZE, "%s/n%u", dev->root, i + 1);
@@ -225,7 +225,7 @@ static enum exit_code end_all(struct dev *dev)
     }
     for (unsigned i = 0; i < dev->count; i++)
         remove_twin(dev->nodes[i].directory);
-    return child_remove_place(dev->root);
+    return child_remove_place(nullptr, dev->root);
 }
 
 /* ---- Output. ---- */

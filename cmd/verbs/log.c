@@ -7,9 +7,9 @@
 #include "cmd/base/args/when.h"
 #include "cmd/base/console/complain.h"
 #include "cmd/base/now.h"
-#include "cmd/lab/picture/export/export.h"
 #include "cmd/verbs/common/ask.h"
 #include "cmd/verbs/common/keyed.h"
+#include "cmd/verbs/parts/export_file.h"
 #include "gossip/gossip.h"
 
 /* The request and the texts that its arguments point to. */

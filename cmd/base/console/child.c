@@ -100,32 +100,33 @@ int child_wait(pid_t pid)
     return child_code(status);
 }
 
-static void show_log(const char *path)
+enum exit_code child_complain(struct explanation *explanation, const char *verb, const char *what,
+                              const char *log)
 {
     char line[1024];
-    FILE *file = fopen(path, "re");
+    FILE *file = fopen(log, "re");
 
+    complain_to(explanation, "%s: %s; its log says:", verb, what);
     while (file && fgets(line, sizeof(line), file)) {
+        struct explanation so_far = explanation ? *explanation : (struct explanation){};
         struct text escaped = {};
 
         line[strcspn(line, "\n")] = '\0';
         text_add_escaped(&escaped, line, strlen(line), TEXT_ESCAPE_TERMINAL);
-        fprintf(stderr, "  %s\n", escaped.data ? escaped.data : "");
+        if (explanation)
+            explanation_set(explanation, "%s %s", so_far.text, escaped.data ? escaped.data : "");
+        else
+            fprintf(stderr, "  %s\n", escaped.data ? escaped.data : "");
         text_clear(&escaped);
     }
     if (file)
         fclose(file);
-}
-
-enum exit_code child_complain(const char *verb, const char *what, const char *log)
-{
-    complain("%s: %s; its log says:", verb, what);
-    show_log(log);
     return EXIT_NO;
 }
 
-enum exit_code child_init_with(const char *program, const char *verb, const char *directory,
-                               const char *name, const char *cluster, const char *log)
+enum exit_code child_init_with(struct explanation *explanation, const char *program,
+                               const char *verb, const char *directory, const char *name,
+                               const char *cluster, const char *log)
 {
     const char *arguments[] = {"gossip", "init",  "--dir", directory, "--name",
                                name,     nullptr, nullptr, nullptr};
@@ -137,13 +138,15 @@ enum exit_code child_init_with(const char *program, const char *verb, const char
     }
     pid = start(program, arguments, -1, log, SIGTERM, false);
     if (pid < 0)
-        return complain_of_system("cannot start", "a process", "end others, and try again");
+        return complain_of_system_to(explanation, "cannot start", "a process",
+                                     "end others, and try again");
     if (child_wait(pid) == EXIT_OK)
         return EXIT_OK;
-    return child_complain(verb, "a node cannot be made", log);
+    return child_complain(explanation, verb, "a node cannot be made", log);
 }
 
-enum exit_code child_make_place(const char *verb, const char *prefix, char **ret_path)
+enum exit_code child_make_place(struct explanation *explanation, const char *verb,
+                                const char *prefix, char **ret_path)
 {
     const char *place = getenv("TMPDIR");
     char *path;
@@ -151,17 +154,18 @@ enum exit_code child_make_place(const char *verb, const char *prefix, char **ret
     if (!place || !*place)
         place = "/tmp";
     if (strlen(place) > CHILD_PATH_SIZE / 2) {
-        complain("%s: the name in TMPDIR is too long", verb);
+        complain_to(explanation, "%s: the name in TMPDIR is too long", verb);
         return EXIT_USAGE;
     }
     if (asprintf(&path, "%s/%s-XXXXXX", place, prefix) < 0) {
-        complain("%s: no memory for the name of a directory; free some and try again", verb);
+        complain_to(explanation,
+                    "%s: no memory for the name of a directory; free some and try again", verb);
         return EXIT_MEMORY;
     }
     if (!mkdtemp(path)) {
         free(path);
-        return complain_of_system("cannot make a directory in", place,
-                                  "name another place in TMPDIR");
+        return complain_of_system_to(explanation, "cannot make a directory in", place,
+                                     "name another place in TMPDIR");
     }
     *ret_path = path;
     return EXIT_OK;
@@ -172,12 +176,12 @@ static int remove_one(const char *path, const struct stat *, int, struct FTW *)
     return remove(path) == 0 || errno == ENOENT ? 0 : -1;
 }
 
-enum exit_code child_remove_place(char *path)
+enum exit_code child_remove_place(struct explanation *explanation, char *path)
 {
     enum exit_code code = EXIT_OK;
 
     if (path && nftw(path, remove_one, 16, FTW_DEPTH | FTW_PHYS) != 0)
-        code = complain_of_system("cannot remove", path, "remove it yourself");
+        code = complain_of_system_to(explanation, "cannot remove", path, "remove it yourself");
     free(path);
     return code;
 }

@@ -6,6 +6,7 @@
 #define CMD_CHILD_H
 
 #include "cmd/base/exit.h"
+#include "gossip/base/explanation.h"
 
 #include <signal.h>
 #include <sys/types.h>
@@ -35,17 +36,21 @@ int child_wait(pid_t pid);
 /* Turns a status of waitpid() into an exit code as a shell shows it. */
 int child_code(int status);
 
-/* Prints an error and the contents of the file log. Returns EXIT_NO. */
-enum exit_code child_complain(const char *verb, const char *what, const char *log);
+/* The following tell of an error as complain_to() does. This one tells of a failed child, with the
+ * contents of the file log, and returns EXIT_NO. */
+enum exit_code child_complain(struct explanation *explanation, const char *verb, const char *what,
+                              const char *log);
 
 /* Makes a node called name in directory. cluster is the path of its cluster's key;
  * NULL: make a new cluster. program is the gossip that does it; NULL: this one. */
-enum exit_code child_init_with(const char *program, const char *verb, const char *directory,
-                               const char *name, const char *cluster, const char *log);
+enum exit_code child_init_with(struct explanation *explanation, const char *program,
+                               const char *verb, const char *directory, const char *name,
+                               const char *cluster, const char *log);
 
 /* Makes a directory in $TMPDIR or /tmp; its name starts with prefix. Pass *ret_path to
  * child_remove_place(), which removes the directory with all its files and frees the path. */
-enum exit_code child_make_place(const char *verb, const char *prefix, char **ret_path);
-enum exit_code child_remove_place(char *path);
+enum exit_code child_make_place(struct explanation *explanation, const char *verb,
+                                const char *prefix, char **ret_path);
+enum exit_code child_remove_place(struct explanation *explanation, char *path);
 
 #endif

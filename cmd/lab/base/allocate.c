@@ -12,7 +12,7 @@ void room_set_library(void)
     is_library = true;
 }
 
-[[noreturn]] static void give_up(size_t size)
+void room_give_up(size_t size)
 {
     fprintf(stderr, "gossip lab: no memory for %zu bytes: run fewer nodes or events\n", size);
     if (is_library)
@@ -31,7 +31,7 @@ void *room_for(void *items, size_t *capacity, size_t count, size_t size)
         wider *= 2;
     room = realloc(items, wider * size);
     if (room == nullptr)
-        give_up(wider * size);
+        room_give_up(wider * size);
     memset(room + *capacity * size, 0, (wider - *capacity) * size);
     *capacity = wider;
     return room;
@@ -42,7 +42,7 @@ void *room_new(size_t size)
     void *room = calloc(1, size);
 
     if (room == nullptr)
-        give_up(size);
+        room_give_up(size);
     return room;
 }
 
@@ -67,7 +67,7 @@ char *room_print(const char *format, ...)
 
     va_start(arguments, format);
     if (vasprintf(&text, format, arguments) < 0)
-        give_up(strlen(format));
+        room_give_up(strlen(format));
     va_end(arguments);
     return text;
 }
@@ -75,6 +75,6 @@ char *room_print(const char *format, ...)
 const char *room_text(const struct text *text)
 {
     if (text->failed)
-        give_up(text->size);
+        room_give_up(text->size);
     return text->data ? text->data : "";
 }

@@ -1,6 +1,5 @@
 /* Nodes on loopback addresses, all with one port. This needs no root, and only the nodes themselves
  * cut links. */
-#include "cmd/base/console/complain.h"
 #include "cmd/lab/local/local_state.h"
 
 #include <arpa/inet.h>
@@ -28,7 +27,7 @@ static bool is_free(uint16_t port, unsigned index)
     return is_bound;
 }
 
-static enum exit_code open_loopback(struct local *local)
+static bool open_loopback(struct local *local)
 {
     for (unsigned i = 0; i < PORT_TRIES; i++) {
         uint16_t lot;
@@ -36,7 +35,7 @@ static enum exit_code open_loopback(struct local *local)
         unsigned index = 0;
 
         if (getrandom(&lot, sizeof(lot), 0) != (ssize_t)sizeof(lot))
-            return complain_of_system("cannot draw", "a port", "try again");
+            return local_explain(local, "cannot draw", "a port", "try again");
         port = (uint16_t)(PORT_MIN + lot % (PORT_MAX - PORT_MIN));
         while (index < local->count && is_free(port, index))
             index++;
@@ -44,10 +43,10 @@ static enum exit_code open_loopback(struct local *local)
             snprintf(local->nodes[node].address, sizeof(local->nodes[node].address),
                      "127.77.1.%u:%u", node + 1, port);
         if (index == local->count)
-            return EXIT_OK;
+            return true;
     }
-    return complain_of_system("cannot find a free port on", "127.77.1.1 and those that follow",
-                              "end what listens there");
+    return local_explain(local, "cannot find a free port on", "127.77.1.1 and those that follow",
+                         "end what listens there");
 }
 
 static bool add_loopback(struct local *local, unsigned node)

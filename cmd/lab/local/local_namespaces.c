@@ -25,7 +25,6 @@
 #include <unistd.h>
 
 #include "cmd/base/console/child.h"
-#include "cmd/base/console/complain.h"
 #include "cmd/lab/base/allocate.h"
 
 constexpr int PPM = 1000000;
@@ -129,35 +128,35 @@ static int present_space(void)
     return open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC);
 }
 
-static enum exit_code complain_of_spaces(void)
+static bool explain_spaces(struct local *local)
 {
-    return complain_of_system("cannot make", "network namespaces",
-                              "allow users to make them (unshare -Urn), or be root, or play it "
-                              "--on local");
+    return local_explain(local, "cannot make", "network namespaces",
+                         "allow users to make them (unshare -Urn), or be root, or play it "
+                         "--on local");
 }
 
-static enum exit_code complain_of_programs(const struct local *local)
+static bool explain_programs(struct local *local)
 {
     char *log = path_of(local, "network.log");
-    enum exit_code code = child_complain(
-        "lab",
+
+    child_complain(
+        &local->failure, "lab",
         "no network can be made of namespaces; it takes the programs ip (of iproute2) and nft (of "
         "nftables)",
         log);
-
     free(log);
-    return code;
+    return false;
 }
 
 /* Makes the namespace of a node, with a cable to the bridge. */
-static enum exit_code make_space(struct local *local, int hub, unsigned number)
+static bool make_space(struct local *local, int hub, unsigned number)
 {
     struct local_node *node = &local->nodes[number];
 
     set_address(local, number);
     if (unshare(CLONE_NEWNET) != 0 || (node->space = present_space()) < 0 ||
         setns(hub, CLONE_NEWNET) != 0)
-        return complain_of_spaces();
+        return explain_spaces(local);
     if (!run_ip(local, node->space,
                 "link set lo up\n"
                 "link add eth0 type veth peer name n%u netns %d\n"
@@ -165,28 +164,28 @@ static enum exit_code make_space(struct local *local, int hub, unsigned number)
                 "link set eth0 up\n",
                 number + 1, (int)getpid(), IP_OF(node)) ||
         !run_ip(local, hub, "link set n%u master hub up\n", number + 1))
-        return complain_of_programs(local);
-    return EXIT_OK;
+        return explain_programs(local);
+    return true;
 }
 
-static enum exit_code open_namespaces(struct local *local)
+static bool open_namespaces(struct local *local)
 {
-    enum exit_code code = EXIT_OK;
+    bool is_made = true;
     int hub = -1;
 
     if (!leave_network() || (hub = present_space()) < 0)
-        return complain_of_spaces();
+        return explain_spaces(local);
     if (!run_ip(local, hub, "link set lo up\nlink add hub type bridge\nlink set hub up\n"))
-        code = complain_of_programs(local);
-    for (unsigned i = 0; i < local->count && code == EXIT_OK && local->base.signal == 0; i++) {
-        code = make_space(local, hub, i);
+        is_made = explain_programs(local);
+    for (unsigned i = 0; i < local->count && is_made && local->base.signal == 0; i++) {
+        is_made = make_space(local, hub, i);
         local_read_signals(local);
     }
     /* Set rules now, to find out early whether nft works. */
-    if (code == EXIT_OK && local->base.signal == 0 && !local->network->fence(local, 0))
-        code = complain_of_programs(local);
+    if (is_made && local->base.signal == 0 && !local->network->fence(local, 0))
+        is_made = explain_programs(local);
     close(hub);
-    return code;
+    return is_made;
 }
 
 /* ---- Rules. ---- */

@@ -15,42 +15,54 @@
 #include <unistd.h>
 
 #include "cmd/base/console/child.h"
-#include "cmd/base/console/complain.h"
 #include "cmd/lab/base/allocate.h"
+#include "store/base/node_files.h"
 
 #define PREFIX "gossip-lab"
 #define LOCK   ".lock" /* No node can have this name. */
 
+bool local_explain(struct local *local, const char *what, const char *path, const char *next)
+{
+    explain_given(&local->failure, what, path, next);
+    return false;
+}
+
 /* The lock gets its name only once it is held. So a lock that is free belongs to a run that was
  * killed, never to one that is just starting. */
-static enum exit_code lock_place(const char *path, int *ret_lock)
+static bool lock_place(struct local *local)
 {
-    enum exit_code code = EXIT_OK;
-    char *name = room_print("%s/" LOCK, path);
+    char *name = room_print("%s/" LOCK, local->place);
     char *made = room_print("%s.new", name);
+    int lock = local->place_lock = open(made, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    bool is_locked =
+        (lock >= 0 && flock(lock, LOCK_EX | LOCK_NB) == 0 && rename(made, name) == 0) ||
+        local_explain(local, "cannot make", name, "name another place in TMPDIR");
 
-    *ret_lock = open(made, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    if (*ret_lock < 0 || flock(*ret_lock, LOCK_EX | LOCK_NB) < 0 || rename(made, name) < 0)
-        code = complain_of_system("cannot make", name, "name another place in TMPDIR");
     free(name);
     free(made);
-    return code;
+    return is_locked;
 }
 
-enum exit_code local_make_place(char **ret_path, int *ret_lock)
+bool local_make_place(struct local *local)
 {
-    enum exit_code code;
-
-    stage_clear_killed();
-    code = child_make_place("lab", PREFIX, ret_path);
-    return code == EXIT_OK ? lock_place(*ret_path, ret_lock) : code;
+    stage_clear_killed(local->warn);
+    return child_make_place(&local->failure, "lab", PREFIX, &local->place) == EXIT_OK &&
+           lock_place(local);
 }
 
-void local_remove_place(char *path, int lock)
+static void remove_place(char *path, int lock, warner *warn)
 {
-    child_remove_place(path);
+    struct explanation explanation;
+
+    if (child_remove_place(&explanation, path) != EXIT_OK)
+        warn("%s", explanation.text);
     if (lock >= 0)
         close(lock);
+}
+
+void local_remove_place(struct local *local)
+{
+    remove_place(local->place, local->place_lock, local->warn);
 }
 
 /* Whether the directory is this user's and its run was killed. If so, *ret_lock is held. */
@@ -72,7 +84,7 @@ static bool was_killed(const char *path, int *ret_lock)
     return false;
 }
 
-void stage_clear_killed(void)
+void stage_clear_killed(warner *warn)
 {
     const char *place = getenv("TMPDIR");
     const struct dirent *entry;
@@ -88,9 +100,8 @@ void stage_clear_killed(void)
             continue;
         path = room_print("%s/%s", place && *place ? place : "/tmp", entry->d_name);
         if (was_killed(path, &lock)) {
-            complain("lab: %s is removed: a run that was killed has left it", path);
-            child_remove_place(path);
-            close(lock);
+            warn("lab: %s is removed: a run that was killed has left it", path);
+            remove_place(path, lock, warn);
         } else {
             free(path);
         }

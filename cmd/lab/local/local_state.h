@@ -22,8 +22,8 @@ struct local;
 
 /* The network between the nodes. */
 struct local_network {
-    /* Makes the network, and gives each node its address. Complains on an error. */
-    enum exit_code (*open)(struct local *local);
+    /* Makes the network, and gives each node its address. An error fills local->failure. */
+    bool (*open)(struct local *local);
 
     /* Makes the network cut the links to node and lose datagrams on them, whether the node runs or
      * not. NULL: the transport in each node does that. */
@@ -122,6 +122,8 @@ struct local {
     int signals;
     int wake; /* During advance(), the stage's; else -1. */
     bool is_awake;
+    warner *warn;
+    struct explanation failure; /* Why the stage cannot be opened. */
     sigset_t signals_before;
     struct timespec began;
     struct local_node nodes[SCRIPT_PROCESSES_MAX];
@@ -257,9 +259,12 @@ bool local_tell_links(struct local *local);
 /* ---- Files (local_place.c, local_files.c). ---- */
 
 /* Makes the temporary directory of this run, after removing those of runs that were killed.
- * Complains on an error. */
-enum exit_code local_make_place(char **ret_path, int *ret_lock);
-void local_remove_place(char *path, int lock);
+ * An error fills local->failure. */
+bool local_make_place(struct local *local);
+void local_remove_place(struct local *local);
+
+/* Fills local->failure from errno, as explain_given() does. Returns false. */
+bool local_explain(struct local *local, const char *what, const char *path, const char *next);
 
 /* Removes all that is in a directory. */
 bool local_remove_files(const char *path);

@@ -15,6 +15,6 @@ extern const struct stage_place stage_local;
 extern const struct stage_place stage_netns;
 
 /* Removes the temporary directories of runs that were killed, and says so. */
-void stage_clear_killed(void);
+void stage_clear_killed(warner *warn);
 
 #endif

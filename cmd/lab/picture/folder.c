@@ -8,12 +8,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cmd/base/console/complain.h"
 #include "cmd/base/text_file.h"
 #include "cmd/lab/base/allocate.h"
 #include "cmd/lab/picture/old_statements.h"
 #include "cmd/lab/picture/sightings.h"
 #include "gossip/base/hex.h"
+#include "store/base/node_files.h"
 
 constexpr int NODES_MAX = 1000;
 constexpr int TEXT_FILE_MAX = 64 << 20;
@@ -26,6 +26,7 @@ constexpr json_int_t NUMBER_MAX = (json_int_t)1 << 48;
 
 struct folder_reader {
     struct picture *picture;
+    struct explanation *explanation;
     struct spans spans;
     struct sightings sightings;
     json_t *nodes; /* Numbers by name. */
@@ -57,10 +58,8 @@ static uint32_t look_up(const json_t *table, const char *name)
 
 static void enter(json_t *table, const char *name, uint32_t number)
 {
-    if (json_object_set_new_nocheck(table, name, json_integer(number)) < 0) {
-        complain("lab: no memory for the results; free some and try again");
-        exit(EXIT_MEMORY);
-    }
+    if (json_object_set_new_nocheck(table, name, json_integer(number)) < 0)
+        room_give_up(strlen(name));
 }
 
 /* ---- Fields. ---- */
@@ -549,58 +548,62 @@ static bool has_file(const char *directory, const char *name)
     return is_there;
 }
 
-static enum exit_code read_lines(struct folder_reader *reader, const char *directory,
-                                 const char *name, line_reader *read)
+static int read_lines(struct folder_reader *reader, const char *directory, const char *name,
+                      line_reader *read)
 {
     char *path = folder_path(directory, name);
     FILE *file = fopen(path, "re");
-    enum exit_code code = file ? EXIT_OK : complain_of_system("cannot open", path, NEXT);
+    int error = file ? GOSSIP_OK : explain_given(reader->explanation, "cannot open", path, NEXT);
     size_t capacity = 0;
     char *text = nullptr;
 
     reader->is_done = false;
-    for (size_t number = 1; file && code == EXIT_OK && !reader->is_done; number++) {
+    for (size_t number = 1; file && error >= 0 && !reader->is_done; number++) {
         ssize_t size = getline(&text, &capacity, file);
 
         if (size < 0) {
             reader->is_done = true;
-            code = feof(file) ? EXIT_OK : complain_of_system("cannot read", path, NEXT);
+            error = feof(file) ? GOSSIP_OK
+                               : explain_given(reader->explanation, "cannot read", path, NEXT);
         } else if (!read_line(reader, text, (size_t)size, read)) {
-            complain("%s:%zu: %s; correct the line, or " NEXT, path, number, reader->problem);
-            code = EXIT_DAMAGED;
+            error =
+                explain(reader->explanation, GOSSIP_ERR_DAMAGED,
+                        "%s:%zu: %s; correct the line, or " NEXT, path, number, reader->problem);
         }
     }
     if (file)
         fclose(file);
     free(text);
     free(path);
-    return code;
+    return error;
 }
 
 /* shown_count is how many publications and deliveries the verdict counts. */
-static enum exit_code read_picture(const char *directory, double shown_count,
-                                   struct picture *picture)
+static int read_picture(const char *directory, double shown_count, struct picture *picture,
+                        struct explanation *explanation)
 {
     struct folder_reader *reader = room_new(sizeof(*reader));
-    enum exit_code code;
+    int error;
 
     reader->picture = reader->spans.picture = picture;
+    reader->explanation = explanation;
     reader->nodes = json_object();
     reader->authors = json_object();
     reader->events = json_object();
-    code = read_lines(reader, directory, "events.jsonl", read_names);
-    if (code == EXIT_OK)
-        code = read_lines(reader, directory, "events.jsonl", read_happening);
-    if (code == EXIT_OK && (double)reader->shown_count < shown_count) {
-        complain("events.jsonl in %s is cut off: it has %zu publications and deliveries, and "
-                 "verdict.json counts %.0f; copy it again, or " NEXT,
-                 directory, reader->shown_count, shown_count);
-        code = EXIT_DAMAGED;
+    error = read_lines(reader, directory, "events.jsonl", read_names);
+    if (error >= 0)
+        error = read_lines(reader, directory, "events.jsonl", read_happening);
+    if (error >= 0 && (double)reader->shown_count < shown_count) {
+        error =
+            explain(reader->explanation, GOSSIP_ERR_DAMAGED,
+                    "events.jsonl in %s is cut off: it has %zu publications and deliveries, and "
+                    "verdict.json counts %.0f; copy it again, or " NEXT,
+                    directory, reader->shown_count, shown_count);
     }
-    if (code == EXIT_OK && has_file(directory, "samples.jsonl"))
-        code = read_lines(reader, directory, "samples.jsonl", read_sample);
-    if (code == EXIT_OK && has_file(directory, "exchanges.jsonl"))
-        code = read_lines(reader, directory, "exchanges.jsonl", read_exchange);
+    if (error >= 0 && has_file(directory, "samples.jsonl"))
+        error = read_lines(reader, directory, "samples.jsonl", read_sample);
+    if (error >= 0 && has_file(directory, "exchanges.jsonl"))
+        error = read_lines(reader, directory, "exchanges.jsonl", read_exchange);
     sightings_finish(&reader->sightings, picture);
     spans_finish(&reader->spans);
     for (size_t i = 0; i < picture->node_count; i++) {
@@ -611,22 +614,22 @@ static enum exit_code read_picture(const char *directory, double shown_count,
     json_decref(reader->authors);
     json_decref(reader->events);
     free(reader);
-    return code;
+    return error;
 }
 
-static enum exit_code read_text(const char *directory, const char *name, struct text *ret_text)
+static int read_text(const char *directory, const char *name, struct text *ret_text,
+                     struct explanation *explanation)
 {
-    struct explanation explanation;
     char *path = folder_path(directory, name);
-    enum exit_code code = exit_explained(
-        text_file_read(path, TEXT_FILE_MAX, NEXT, ret_text, &explanation), &explanation);
+    int error = text_file_read(path, TEXT_FILE_MAX, NEXT, ret_text, explanation);
 
-    if (code == EXIT_OK && ret_text->size > TEXT_FILE_MAX) {
-        complain("%s is larger than %d MiB; use fewer expectations", path, TEXT_FILE_MAX >> 20);
-        code = EXIT_NO;
+    if (error >= 0 && ret_text->size > TEXT_FILE_MAX) {
+        error =
+            explain(explanation, GOSSIP_ERR_LIMIT,
+                    "%s is larger than %d MiB; use fewer expectations", path, TEXT_FILE_MAX >> 20);
     }
     free(path);
-    return code;
+    return error;
 }
 
 static bool are_checks(const json_t *checks)
@@ -647,7 +650,8 @@ static char *title_of(const char *script)
     return room_copy(name, dot && strcmp(dot, ".lab") == 0 ? (size_t)(dot - name) : strlen(name));
 }
 
-static enum exit_code check_verdict(struct folder *folder, double *ret_shown_count)
+static int check_verdict(struct folder *folder, double *ret_shown_count,
+                         struct explanation *explanation)
 {
     /* A seed can be too large for jansson's integers. */
     json_t *verdict = json_loadb(folder->verdict.data, folder->verdict.size,
@@ -662,46 +666,52 @@ static enum exit_code check_verdict(struct folder *folder, double *ret_shown_cou
                            json_number_value(json_object_get(verdict, "deliveries"));
         folder->picture.end_ms = (uint64_t)end_ms;
         folder->picture.title = title_of(script ? script : "experiment");
-    } else {
-        complain("verdict.json in %s is not the verdict of a run; " NEXT, folder->directory);
     }
     json_decref(verdict);
-    return is_valid ? EXIT_OK : EXIT_DAMAGED;
+    return is_valid ? GOSSIP_OK
+                    : explain(explanation, GOSSIP_ERR_DAMAGED,
+                              "verdict.json in %s is not the verdict of a run; " NEXT,
+                              folder->directory);
 }
 
-static enum exit_code complain_of_no_run(const char *directory)
+static int explain_no_run(const char *directory, struct explanation *explanation)
 {
     if (has_file(directory, "runs.csv"))
-        complain("lab: %s is a sweep: open its figure.svg or runs.csv; a report is of one run, so "
-                 "run the script with --seed N and one value in each --set",
-                 directory);
+        explanation_set(
+            explanation,
+            "lab: %s is a sweep: open its figure.svg or runs.csv; a report is of one run, so "
+            "run the script with --seed N and one value in each --set",
+            directory);
     else if (has_file(directory, "seeds.jsonl"))
-        complain(
+        explanation_set(
+            explanation,
             "lab: %s sums up many seeds, and a report is of one run; run the script with --seed N",
             directory);
     else
-        complain("lab: %s has no events.jsonl; name a directory of results, which `gossip lab run` "
-                 "and `gossip lab down` write",
-                 directory);
-    return EXIT_NO;
+        explanation_set(
+            explanation,
+            "lab: %s has no events.jsonl; name a directory of results, which `gossip lab run` "
+            "and `gossip lab down` write",
+            directory);
+    return GOSSIP_ERR_NOT_FOUND;
 }
 
-enum exit_code folder_read(const char *directory, struct folder *ret_folder)
+int folder_read(const char *directory, struct folder *ret_folder, struct explanation *explanation)
 {
     bool is_base = !has_file(directory, "events.jsonl") && has_file(directory, "latest");
     char *run = is_base ? folder_path(directory, "latest") : room_string(directory);
     double shown_count = 0;
-    enum exit_code code;
+    int error;
 
     *ret_folder = (struct folder){.directory = run};
     if (!has_file(run, "events.jsonl"))
-        return complain_of_no_run(run);
-    code = read_text(run, "verdict.json", &ret_folder->verdict);
-    if (code == EXIT_OK)
-        code = check_verdict(ret_folder, &shown_count);
-    if (code == EXIT_OK && has_file(run, "summary.txt"))
-        code = read_text(run, "summary.txt", &ret_folder->summary);
-    return code == EXIT_OK ? read_picture(run, shown_count, &ret_folder->picture) : code;
+        return explain_no_run(run, explanation);
+    error = read_text(run, "verdict.json", &ret_folder->verdict, explanation);
+    if (error >= 0)
+        error = check_verdict(ret_folder, &shown_count, explanation);
+    if (error >= 0 && has_file(run, "summary.txt"))
+        error = read_text(run, "summary.txt", &ret_folder->summary, explanation);
+    return error >= 0 ? read_picture(run, shown_count, &ret_folder->picture, explanation) : error;
 }
 
 void folder_clear(struct folder *folder)

@@ -5,9 +5,9 @@
 #ifndef CMD_PICTURE_FOLDER_H
 #define CMD_PICTURE_FOLDER_H
 
-#include "cmd/base/exit.h"
 #include "cmd/base/text.h"
 #include "cmd/lab/picture/picture.h"
+#include "gossip/base/explanation.h"
 
 struct folder {
     char *directory;
@@ -16,9 +16,9 @@ struct folder {
     struct text summary;    /* summary.txt; empty if there is none. */
 };
 
-/* Reads directory, or the run that its link `latest` points to. Complains on an error. Clear
- * ret_folder in either case. */
-enum exit_code folder_read(const char *directory, struct folder *ret_folder);
+/* Reads directory, or the run that its link `latest` points to. Clear ret_folder also after an
+ * error. NOT_FOUND: there is no run. */
+int folder_read(const char *directory, struct folder *ret_folder, struct explanation *explanation);
 void folder_clear(struct folder *folder);
 
 /* directory/name; the caller frees it. */

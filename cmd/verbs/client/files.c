@@ -235,7 +235,7 @@ enum exit_code files_use_backup(const char *backup,
     struct directory directory;
     struct files files;
     char *place = nullptr;
-    enum exit_code code = child_make_place(input_name(backup), "gossip-backup", &place);
+    enum exit_code code = child_make_place(nullptr, input_name(backup), "gossip-backup", &place);
 
     if (code == EXIT_OK)
         code = directory_open(place, EXIT_CONFIGURATION, &directory);
@@ -249,7 +249,7 @@ enum exit_code files_use_backup(const char *backup,
         directory_close(&directory);
     }
     copy.place = nullptr;
-    child_remove_place(place);
+    child_remove_place(nullptr, place);
     return code;
 }
 

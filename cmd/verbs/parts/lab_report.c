@@ -40,7 +40,10 @@ enum exit_code lab_report(const struct run_wish *wish, enum export_format format
                           struct export_extras extras, const char *file)
 {
     struct folder folder;
-    enum exit_code code = folder_read(wish->name ? wish->name : wish->out, &folder);
+    struct explanation explanation;
+    int error = folder_read(wish->name ? wish->name : wish->out, &folder, &explanation);
+    enum exit_code code =
+        complain_of(error, &explanation) == GOSSIP_ERR_NOT_FOUND ? EXIT_NO : exit_for(error);
     char *usual = folder_path(folder.directory, "report.html");
     bool is_page = format == EXPORT_NONE;
     const char *path = file ? file : is_page ? usual : "-";

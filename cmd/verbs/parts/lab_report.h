@@ -4,8 +4,8 @@
 #ifndef CMD_VERBS_LAB_REPORT_H
 #define CMD_VERBS_LAB_REPORT_H
 
-#include "cmd/lab/picture/export/export.h"
 #include "cmd/verbs/lab/run/run.h"
+#include "cmd/verbs/parts/export_file.h"
 
 /* Makes a page of the results in wish->name; NULL: of the latest run. file is a new file, or "-"
  * for standard output; NULL: report.html beside the results, which is replaced. With a format it

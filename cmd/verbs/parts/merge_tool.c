@@ -224,7 +224,7 @@ enum exit_code merge_tool_run(struct merge_tool *tool, const struct json_value *
     child_signals(&merge.signals);
     sigaddset(&merge.signals, SIGQUIT);
     sigprocmask(SIG_BLOCK, &merge.signals, &merge.before);
-    code = child_make_place(tool->verb, "gossip-resolve", &merge.place);
+    code = child_make_place(nullptr, tool->verb, "gossip-resolve", &merge.place);
     if (code == EXIT_OK)
         code = prepare(&merge, values, count);
     has_run = code == EXIT_OK;
@@ -236,7 +236,8 @@ enum exit_code merge_tool_run(struct merge_tool *tool, const struct json_value *
         complain("%s: what you have saved stays in %s", tool->verb, arguments[FIRST_FILE]);
         free(merge.place);
     } else {
-        child_remove_place(merge.place); /* It tells of a failure. The merge is still good. */
+        child_remove_place(nullptr,
+                           merge.place); /* It tells of a failure. The merge is still good. */
     }
     sigprocmask(SIG_SETMASK, &merge.before, nullptr);
     for (size_t i = 0; i < count; i++)

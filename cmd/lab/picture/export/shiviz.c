@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/base/console/complain.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/lab/base/allocate.h"
 #include "cmd/lab/picture/export/writer.h"
@@ -188,8 +187,6 @@ void shiviz_write(struct writer *writer)
         .clocks = room_new((picture->event_count + 1) * sizeof(*shiviz.clocks)),
     };
 
-    if (picture->event_count == 0 && !writer->extras.has_faults)
-        complain("there are no events, and ShiViz opens no log without one");
     /* The first line tells ShiViz how to read the others. The second would separate several runs.
      */
     text_add(&writer->text, "(?<host>\\S+) (?<clock>{\\S*}) (?<time>\\S+) (?<event>.*)\n\n");

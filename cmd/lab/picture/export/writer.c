@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/base/console/complain.h"
 #include "cmd/lab/base/allocate.h"
 
 constexpr int BLOCK_SIZE = 65536;
@@ -80,32 +79,21 @@ void writer_prepare(struct writer *writer)
         prepare_run(writer);
 }
 
-static void flush(struct writer *writer)
-{
-    if (writer->code == EXIT_OK && writer->text.failed) {
-        complain("no memory for the export, which is not complete; free some and try again");
-        writer->code = EXIT_MEMORY;
-    }
-    if (writer->code == EXIT_OK)
-        writer->code = output_write(writer->output, writer->text.data, writer->text.size);
-    writer->text.size = 0;
-}
-
 bool writer_goes_on(struct writer *writer)
 {
-    if (writer->text.size >= BLOCK_SIZE || writer->text.failed)
-        flush(writer);
-    return writer->code == EXIT_OK && !writer->output->closed;
+    if (writer->text.size >= BLOCK_SIZE || writer->text.failed) {
+        writer->has_ended = !writer->flush(writer);
+        writer->text.size = 0;
+    }
+    return !writer->has_ended;
 }
 
-enum exit_code writer_finish(struct writer *writer)
+void writer_clear(struct writer *writer)
 {
-    flush(writer);
     text_clear(&writer->text);
     causes_clear(&writer->causes);
     free(writer->arrows);
     free(writer->times_ms);
-    return writer->code;
 }
 
 const char *writer_string(struct writer *writer, const struct text *part)

@@ -6,9 +6,14 @@
 
 #include "cmd/base/text.h"
 #include "cmd/lab/picture/export/causes.h"
-#include "cmd/lab/picture/export/export.h"
 
 constexpr int WRITER_CAPTION_MAX = 1000; /* Bytes of a payload. Only CSV has longer ones whole. */
+
+/* What an export of a run has only if the user asks for it. */
+struct export_extras {
+    bool has_faults;    /* In CSV and ShiViz. */
+    bool has_exchanges; /* In all but DOT. */
+};
 
 /* Between two deliveries. In a run: from the sender's to the receiver's. In a log: from a direct
  * cause to its effect at another author. */
@@ -21,9 +26,10 @@ struct writer {
     /* A log has a node for each author, only the writers' own deliveries, and times since 1970. */
     bool is_log;
     struct export_extras extras;
-    struct output *output;
     struct text text; /* Not written yet. */
-    enum exit_code code;
+    /* Takes the text. Returns false if nothing more can be written. */
+    bool (*flush)(struct writer *writer);
+    bool has_ended;
 
     /* Set by writer_prepare(). */
     struct causes causes;
@@ -39,8 +45,8 @@ void writer_prepare(struct writer *writer);
 /* Writes text out if there is enough. Returns false if nothing more can be written. */
 bool writer_goes_on(struct writer *writer);
 
-/* Writes the rest, frees all but the picture, and returns the first error. */
-enum exit_code writer_finish(struct writer *writer);
+/* Frees all but the picture. */
+void writer_clear(struct writer *writer);
 
 /* Returns the string of part, and notes if memory has run out for it. */
 const char *writer_string(struct writer *writer, const struct text *part);
@@ -62,9 +68,6 @@ struct writer_visitor {
 
 /* Goes through the deliveries, and the extras that are asked for, in the order of time. */
 void writer_visit(struct writer *writer, const struct writer_visitor *visitor, void *context);
-
-/* Prepares writer, and writes its whole picture. */
-void export_write(struct writer *writer, enum export_format format);
 
 /* The formats, each in the file of its name. */
 void diagram_write(struct writer *writer);

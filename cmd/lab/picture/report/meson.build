@@ -5,4 +5,4 @@ report_template = custom_target('report-template.html', output: 'report-template
           diagram_scripts, report_scripts],
   command: [find_program('python3'), '@INPUT@'], capture: true)
 sources = custom_target('report-template.c', output: 'report-template.c',
-  input: report_template, command: [embed_page, 'page_template', '@INPUT@'], capture: true)
+  input: report_template, command: [embed, 'page_template', '@INPUT@'], capture: true)

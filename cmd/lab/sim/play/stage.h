@@ -164,10 +164,12 @@ struct stage_ops {
 };
 
 /* A place by its name. open() makes a stage for script. script and journal are lent until the stage
- * is closed; start the journal before. On an error open() complains and returns NULL. */
+ * is closed; start the journal before. On an error open() explains it and returns NULL. warn gets
+ * what the user should know about temporary files. */
 struct stage_place {
     const struct stage_ops *ops;
-    struct stage *(*open)(const struct script *script, uint64_t seed, struct journal *journal);
+    struct stage *(*open)(const struct script *script, uint64_t seed, struct journal *journal,
+                          warner *warn, struct explanation *explanation);
 };
 
 /* A virtual world. The seed decides everything, and the checker judges every step. */

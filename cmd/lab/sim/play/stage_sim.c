@@ -757,7 +757,8 @@ struct stage *stage_sim_open(const struct script *script, uint64_t seed, struct 
     return &sim->base;
 }
 
-static struct stage *open_sim(const struct script *script, uint64_t seed, struct journal *journal)
+static struct stage *open_sim(const struct script *script, uint64_t seed, struct journal *journal,
+                              warner *, struct explanation *)
 {
     return stage_sim_open(script, seed, journal, nullptr);
 }

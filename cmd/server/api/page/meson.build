@@ -7,5 +7,5 @@ foreach name, parts : {
   'live_script': diagram_scripts + files('timeline.js', 'panels.js', 'browser.js', 'live.js'),
 }
   sources += custom_target(name + '.c', output: name + '.c', input: parts, capture: true,
-    command: [embed_page, name, '@INPUT@'])
+    command: [embed, name, '@INPUT@'])
 endforeach

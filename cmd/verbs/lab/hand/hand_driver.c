@@ -225,7 +225,7 @@ enum exit_code hand_drive(const struct run_wish *wish, struct script *script,
                           .epoll = -1,
                           .waiting = -1};
     run_open(&hand->run, script);
-    hand->stage = wish->place->open(script, 0, &hand->run.journal);
+    hand->stage = run_open_stage(wish, script, 0, &hand->run);
     if (hand->stage)
         hand->stage->warn = complain;
     if (hand->stage && start(hand) && make_files(hand)) {

@@ -131,7 +131,7 @@ static void clear_killed(const struct hand_home *home)
 {
     struct hand_owner owner = read_owner(home);
 
-    stage_clear_killed();
+    stage_clear_killed(complain);
     if (owner.process == 0)
         return;
     complain("lab: the experiment that was up in %s was killed; its files are removed%s%s",

@@ -12,6 +12,5 @@ foreach name : ['restart', 'rolling-restart', 'split', 'split-crash', 'one-way',
   'random-faults', 'forgotten-clock', 'rounds', 'fan-out', 'detection']
   ready_scripts += files('../../../../examples/lab' / name + '.lab')
 endforeach
-embed = executable('embed', 'embed.c', native: meson.is_cross_build())
 sources += custom_target('ready.c', output: 'ready.c', input: ready_scripts,
-  command: [embed, '@INPUT@'], capture: true)
+  command: [embed, '--lab', '@INPUT@'], capture: true)

@@ -65,7 +65,7 @@ static enum finding play_once(struct script *script, const struct goal *goal, bo
     struct stage *stage;
 
     journal_start(&journal, script->node_count);
-    stage = stage_sim.open(script, goal->seed, &journal);
+    stage = stage_sim_open(script, goal->seed, &journal, nullptr);
     if (!stage)
         return FOUND_NOTHING;
     play(script, goal->seed, stage, &outcome);

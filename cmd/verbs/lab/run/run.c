@@ -106,13 +106,24 @@ void run_finish(const struct run_wish *wish, const struct script *script, uint64
     set_repeat(wish, nullptr, run);
 }
 
+struct stage *run_open_stage(const struct run_wish *wish, const struct script *script,
+                             uint64_t seed, struct run *run)
+{
+    struct explanation explanation;
+    struct stage *stage = wish->place->open(script, seed, &run->journal, complain, &explanation);
+
+    if (!stage)
+        complain("%s", explanation.text);
+    return stage;
+}
+
 bool run_play(const struct run_wish *wish, const struct script *script, uint64_t seed,
               struct run *ret_run)
 {
     struct stage *stage;
 
     run_open(ret_run, script);
-    stage = wish->place->open(script, seed, &ret_run->journal);
+    stage = run_open_stage(wish, script, seed, ret_run);
     if (!stage)
         return false;
     play(script, seed, stage, &ret_run->outcome);

@@ -64,6 +64,10 @@ enum exit_code run_load(const struct run_wish *wish, const struct text *source,
 void run_finish(const struct run_wish *wish, const struct script *script, uint64_t seed,
                 struct stage *stage, struct run *run);
 
+/* Opens the stage of a run that is open. Complains if it returns NULL. */
+struct stage *run_open_stage(const struct run_wish *wish, const struct script *script,
+                             uint64_t seed, struct run *run);
+
 /* Opens a run, plays the whole script and closes it. On false there is no stage, and this has
  * complained. Clear run in either case. */
 bool run_play(const struct run_wish *wish, const struct script *script, uint64_t seed,

@@ -1,4 +1,4 @@
-#include "cmd/lab/picture/export/export.h"
+#include "cmd/verbs/parts/export_file.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -6,7 +6,6 @@
 #include <strings.h>
 
 #include "cmd/base/console/complain.h"
-#include "cmd/lab/picture/export/writer.h"
 
 static const struct {
     const char *option;
@@ -52,17 +51,40 @@ void export_check(struct command_line *line, enum export_format chosen)
         refuse_second(line, chosen, "json");
 }
 
-void export_write(struct writer *writer, enum export_format format)
+bool export_flush(struct writer *writer)
 {
+    struct export *export = (struct export *)writer;
+
+    if (export->code == EXIT_OK)
+        export->code = writer->text.failed
+                           ? complain_of_memory("no memory for the export, which is not complete")
+                           : output_write(export->output, writer->text.data, writer->text.size);
+    return export->code == EXIT_OK && !export->output->closed;
+}
+
+void export_write(struct export *export, enum export_format format)
+{
+    struct writer *writer = &export->writer;
+
     assert(format != EXPORT_NONE);
+    if (format == EXPORT_SHIVIZ && writer->picture->event_count == 0 && !writer->extras.has_faults)
+        complain("there are no events, and ShiViz opens no log without one");
     writer_prepare(writer);
     formats[format].write(writer);
+}
+
+enum exit_code export_finish(struct export *export)
+{
+    export_flush(&export->writer);
+    writer_clear(&export->writer);
+    return export->code;
 }
 
 enum exit_code export_run(const struct picture *picture, enum export_format format,
                           struct export_extras extras, struct output *output)
 {
-    struct writer writer = {.picture = picture, .extras = extras, .output = output};
+    struct export export = {.writer = {.picture = picture, .extras = extras, .flush = export_flush},
+                            .output = output};
 
     if (extras.has_exchanges && picture->exchange_count == 0)
         complain("lab: these results have no exchanges; play the script on sim to record them");
@@ -70,6 +92,6 @@ enum exit_code export_run(const struct picture *picture, enum export_format form
         complain("lab: the run has recorded its first %zu exchanges, and %" PRIu64
                  " later ones are missing",
                  picture->exchange_count, picture->exchanges_left_out);
-    export_write(&writer, format);
-    return writer_finish(&writer);
+    export_write(&export, format);
+    return export_finish(&export);
 }

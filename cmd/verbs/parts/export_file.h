@@ -2,12 +2,12 @@
  * Writes a run or a node's log in the format of another tool, as described in
  * docs/how-to/exports.md.
  */
-#ifndef CMD_PICTURE_EXPORT_EXPORT_H
-#define CMD_PICTURE_EXPORT_EXPORT_H
+#ifndef CMD_EXPORT_FILE_H
+#define CMD_EXPORT_FILE_H
 
 #include "cmd/base/args/command.h"
 #include "cmd/base/console/output.h"
-#include "cmd/lab/picture/picture.h"
+#include "cmd/lab/picture/export/writer.h"
 
 enum export_format {
     EXPORT_NONE,
@@ -18,10 +18,12 @@ enum export_format {
     EXPORT_CSV
 };
 
-/* What an export of a run has only if the user asks for it. */
-struct export_extras {
-    bool has_faults;    /* In CSV and ShiViz. */
-    bool has_exchanges; /* In all but DOT. */
+/* A writer whose text goes to an output. */
+struct export
+{
+    struct writer writer;
+    struct output *output;
+    enum exit_code code; /* The first error, which is printed. */
 };
 
 struct ask;
@@ -34,6 +36,15 @@ enum export_format export_format_of(const char *file);
 
 /* After all options: refuses a format together with --json. */
 void export_check(struct command_line *line, enum export_format chosen);
+
+/* The writer's flush(). */
+bool export_flush(struct writer *writer);
+
+/* Prepares the writer, and writes its whole picture. */
+void export_write(struct export *export, enum export_format format);
+
+/* Writes the rest, frees all but the picture, and returns the first error. */
+enum exit_code export_finish(struct export *export);
 
 /* Both print their errors. export_log() sends request, a GET of /v1/log, to the node of directory.
  */
