@@ -12,7 +12,6 @@
 #include "cmd/base/console/ticker.h"
 #include "cmd/base/secrets.h"
 #include "cmd/verbs/common/request.h"
-#include "gossip/gossip.h"
 #include "gossip/state/museum.h"
 
 static enum exit_code run(int argc, char **argv)

@@ -1,7 +1,6 @@
 /* The calls of gossip/server.h that only programs need. */
 #include "cmd/server/server.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -10,8 +9,6 @@
 #include "cmd/server/api/routes.h"
 #include "cmd/server/invite/new_node.h"
 #include "gossip/base/hex.h"
-#include "gossip/base/options.h"
-#include "gossip/format/certificate.h"
 #include "gossip/format/identity.h"
 #include "gossip/library/lifecycle.h"
 #include "store/new_directory.h"

@@ -2,7 +2,6 @@
 #include "cmd/base/args/command.h"
 
 #include <stddef.h>
-#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>

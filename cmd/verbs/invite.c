@@ -1,11 +1,8 @@
 /* `gossip invite`: print a line with which another machine can join. */
 #include "cmd/base/args/command.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
-#include "cmd/base/args/amount.h"
 #include "cmd/base/args/rights.h"
 #include "cmd/base/directory.h"
 #include "cmd/base/secrets.h"

@@ -10,7 +10,6 @@
 #include "cmd/verbs/common/ask.h"
 #include "cmd/verbs/common/keyed.h"
 #include "cmd/verbs/parts/export_file.h"
-#include "gossip/gossip.h"
 
 /* The request and the texts that its arguments point to. */
 struct request {

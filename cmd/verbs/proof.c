@@ -1,7 +1,6 @@
 /* Shows proofs that an author has forked, from a node or from a file. */
 #include "cmd/base/args/command.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <stddef.h>
 #include <string.h>

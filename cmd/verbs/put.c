@@ -1,8 +1,6 @@
 /* `gossip put` and `gossip delete`. */
 #include "cmd/base/args/command.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

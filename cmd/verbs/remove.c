@@ -1,15 +1,9 @@
 /* `gossip remove`: put out members that are gone, and keep what they wrote. */
 #include "cmd/base/args/command.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
-
-#include "cmd/base/args/amount.h"
 #include "cmd/base/console/complain.h"
 #include "cmd/base/directory.h"
 #include "cmd/verbs/common/ask.h"
-#include "gossip/base/crypto.h"
 
 constexpr int NAMES_MAX = 200;
 

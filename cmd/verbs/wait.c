@@ -19,7 +19,6 @@
 #include "cmd/verbs/client/remote.h"
 #include "cmd/verbs/common/ask.h"
 #include "gossip/base/least.h"
-#include "gossip/transport.h"
 #include "store/base/lock.h"
 
 constexpr int DEFAULT_MS = 60000;

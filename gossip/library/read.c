@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "gossip/clocks/hlc.h"
-#include "gossip/floors/floor_store.h"
 #include "gossip/format/proof.h"
 #include "gossip/library/readable.h"
 #include "gossip/members/members.h"

@@ -5,7 +5,6 @@
 
 #include <string.h>
 
-#include "gossip/history/coverage.h"
 #include "gossip/library/admin/admit.h"
 #include "gossip/library/admin/own_records.h"
 #include "gossip/library/handle.h"

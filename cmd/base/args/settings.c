@@ -1,6 +1,5 @@
 #include "cmd/base/args/settings.h"
 
-#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "gossip/base/crypto.h"
-#include "gossip/gossip.h"
 #include "transport/address.h"
 
 bool url_is_meant(const char *text)

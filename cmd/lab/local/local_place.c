@@ -5,7 +5,6 @@
 #include "cmd/lab/local/local_state.h"
 
 #include <dirent.h>
-#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>

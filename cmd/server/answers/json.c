@@ -13,7 +13,6 @@
 #include "gossip/base/bytes.h"
 #include "gossip/base/hex.h"
 #include "gossip/base/utf8.h"
-#include "gossip/format/identity.h"
 #include "gossip/library/admin/evict.h"
 #include "gossip/library/node_status.h"
 #include "gossip/library/read.h"

@@ -15,7 +15,6 @@
 #include "gossip/library/admin/member_status.h"
 #include "gossip/library/disk/room_status.h"
 #include "gossip/library/node_status.h"
-#include "gossip/library/read.h"
 
 constexpr int KEY_BYTES = 8;
 constexpr int HOLDERS_MAX = 5;

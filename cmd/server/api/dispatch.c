@@ -7,7 +7,6 @@
 #include "cmd/server/api/routes.h"
 #include "cmd/server/api/state.h"
 #include "cmd/server/api/tokens.h"
-#include "cmd/server/api/wait.h"
 
 static bool is_at(const struct route *route, const struct api_request *request, bool only_probes)
 {

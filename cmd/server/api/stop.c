@@ -7,7 +7,6 @@
 #include "cmd/base/full_disk.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/server/api/wait.h"
-#include "cmd/server/node/health/members.h"
 #include "gossip/library/admin/member_status.h"
 #include "gossip/library/admin/membership.h"
 #include "gossip/library/lifecycle.h"

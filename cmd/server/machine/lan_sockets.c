@@ -8,7 +8,6 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
-#include "cmd/base/exit.h"
 #include "gossip/format/datagram.h"
 #include "store/base/node_files.h"
 #include "transport/address.h"

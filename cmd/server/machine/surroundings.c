@@ -6,7 +6,6 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
-#include "cmd/base/exit.h"
 #include "cmd/server/machine/own_addresses.h"
 #include "transport/address.h"
 

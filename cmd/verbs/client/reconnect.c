@@ -1,7 +1,6 @@
 #include "cmd/verbs/client/reconnect.h"
 
 #include "cmd/base/console/complain.h"
-#include "cmd/base/exit.h"
 #include "cmd/base/now.h"
 #include "cmd/server/answers/json.h"
 #include "cmd/verbs/client/client.h"

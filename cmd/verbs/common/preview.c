@@ -6,7 +6,6 @@
 
 #include "cmd/base/console/complain.h"
 #include "cmd/base/console/ticker.h"
-#include "cmd/base/exit.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/base/units.h"
 #include "cmd/lab/base/allocate.h"

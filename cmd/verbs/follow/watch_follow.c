@@ -25,7 +25,6 @@
 #include "cmd/verbs/client/cursor_file.h"
 #include "cmd/verbs/client/remote.h"
 #include "cmd/verbs/common/ask.h"
-#include "gossip/gossip.h"
 
 constexpr int BLOCK_SIZE = 65536;
 /* PIPE_BUF: if poll() says that a pipe is writable, it takes so many bytes without blocking. */

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "cmd/base/console/complain.h"
-#include "cmd/base/exit.h"
 #include "cmd/lab/base/allocate.h"
 #include "cmd/server/node/health/advice.h"
 #include "gossip/format/frame.h"

@@ -1,7 +1,5 @@
 #include "cmd/verbs/parts/kept_members.h"
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "cmd/base/console/complain.h"

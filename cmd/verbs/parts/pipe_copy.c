@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include "cmd/base/console/complain.h"
-#include "gossip/gossip.h"
 
 /* Nodes of all releases leave printing-*.db* out of their limit. */
 #define PREFIX "printing-"

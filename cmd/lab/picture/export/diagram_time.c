@@ -1,5 +1,4 @@
 /* The time axis of a diagram. */
-#include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
 #include <string.h>

@@ -4,7 +4,6 @@
  */
 #include "cmd/lab/sim/checker/checker_state.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 
 #include "cmd/lab/base/allocate.h"

@@ -5,7 +5,6 @@
 
 #include <assert.h>
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 constexpr int PRUNED_MAX = 1 << 24; /* No world has so many deliveries at one node. */

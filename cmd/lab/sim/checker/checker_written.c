@@ -4,8 +4,6 @@
 #include "cmd/lab/sim/checker/checker_state.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "gossip/clocks/hlc.h"
 

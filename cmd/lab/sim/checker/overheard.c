@@ -10,7 +10,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cmd/lab/base/allocate.h"
 #include "cmd/lab/sim/checker/checker_state.h"
 #include "gossip/base/bytes.h"
 #include "gossip/members/route.h"

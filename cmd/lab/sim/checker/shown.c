@@ -4,13 +4,11 @@
  */
 #include "cmd/lab/sim/checker/checker.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "cmd/lab/sim/checker/checker_state.h"
-#include "gossip/clocks/hlc.h"
 #include "gossip/library/handle.h"
 
 constexpr int RELATIONS_AT_ONCE = 4;

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmd/base/exit.h"
 #include "cmd/lab/base/allocate.h"
 #include "cmd/lab/sim/judge/judge.h"
 #include "cmd/lab/sim/play/play_state.h"

@@ -1,8 +1,6 @@
 /* Carries out leave, invite, and the orders that one member gives about others. */
 #include "cmd/lab/sim/play/play_state.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

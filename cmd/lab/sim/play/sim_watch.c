@@ -9,7 +9,6 @@
 
 #include "cmd/base/exit.h"
 #include "cmd/lab/base/allocate.h"
-#include "gossip/format/datagram.h"
 #include "gossip/library/service.h"
 
 static unsigned node_of_key(const struct sim *sim, const uint8_t key[GOSSIP_KEY_SIZE])

@@ -1,7 +1,6 @@
 /* Plays scripts on the simulator. */
 #include "cmd/lab/sim/play/sim_state.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>

@@ -1,7 +1,6 @@
 #include "cmd/lab/sim/script/script.h"
 
 #include <assert.h>
-#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -14,7 +14,6 @@
 #include "cmd/lab/sim/world/world_state.h"
 #include "gossip/base/least.h"
 #include "gossip/format/identity.h"
-#include "gossip/library/service.h"
 #include "gossip/members/presence.h"
 #include "gossip/membership.h"
 #include "gossip/values/key_index.h"

@@ -3,8 +3,6 @@
 
 #include <stdlib.h>
 
-#include "gossip/library/service.h"
-
 /* Creates the node's store with the number of its last start. */
 void world_age_store(struct world_node *node)
 {

@@ -1,14 +1,12 @@
 /* What is done with the cluster's key: evictions, removals, renewals, invitations. */
 #include "cmd/lab/sim/world/world_state.h"
 
-#include <inttypes.h>
 #include <limits.h>
 #include <string.h>
 
 #include "cmd/lab/base/allocate.h"
 #include "gossip/library/admin/admit.h"
 #include "gossip/library/lifecycle.h"
-#include "gossip/library/service.h"
 #include "gossip/membership.h"
 #include "gossip/renewal.h"
 

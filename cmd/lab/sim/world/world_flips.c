@@ -12,8 +12,6 @@
 #include <string.h>
 
 #include "gossip/format/fingerprint.h"
-#include "gossip/format/identity.h"
-#include "gossip/format/wire.h"
 #include "gossip/library/lifecycle.h"
 #include "gossip/retention.h"
 

@@ -1,18 +1,14 @@
 /* How processes start and end. */
 #include "cmd/lab/sim/world/world_state.h"
 
-#include <assert.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "gossip/base/bytes.h"
 #include "gossip/base/least.h"
 #include "gossip/format/datagram.h"
 #include "gossip/library/lifecycle.h"
 #include "gossip/library/reads/lacking.h"
-#include "gossip/library/service.h"
 #include "store/sqlite/sqlite.h"
 
 static const char FILE_STORE_NAME[] = "clock.json";

@@ -5,8 +5,6 @@
 
 #include "gossip/library/admin/membership.h"
 #include "gossip/library/read.h"
-#include "gossip/library/service.h"
-#include "gossip/membership.h"
 
 /* One call of gossip_prune(). A full disk is no reason to end. */
 static int prune_once(struct world_node *node, const struct gossip_retention *retention,

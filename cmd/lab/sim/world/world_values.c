@@ -1,12 +1,10 @@
 /* A node's program reads values, and the checker compares them with its record. */
 #include "cmd/lab/sim/world/world_state.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "cmd/lab/base/allocate.h"
-#include "gossip/library/service.h"
 
 /* A node that was told something since its last run has not saved it, so the checker cannot know
  * it. */

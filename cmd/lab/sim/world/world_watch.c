@@ -8,7 +8,6 @@
 
 #include "cmd/lab/base/allocate.h"
 #include "gossip/format/datagram.h"
-#include "gossip/library/service.h"
 #include "gossip/members/absence.h"
 
 static const char LOG_NAME[] = "node.db-wal";

@@ -1,6 +1,5 @@
 #include "cmd/server/node/health/causes.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -11,7 +10,6 @@
 #include "cmd/server/node/health/health.h"
 #include "cmd/server/node/health/members.h"
 #include "cmd/server/node/health/revocations.h"
-#include "gossip/base/least.h"
 #include "gossip/library/admin/health.h"
 #include "gossip/library/admin/member_status.h"
 #include "gossip/library/lifecycle.h"

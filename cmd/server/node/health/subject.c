@@ -5,14 +5,11 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
-#include "cmd/base/full_disk.h"
-#include "cmd/server/node/health/health.h"
 #include "gossip/library/admin/member_lag.h"
 #include "gossip/library/admin/membership.h"
 #include "gossip/library/read.h"
 #include "gossip/library/readable.h"
 #include "gossip/state/activity.h"
-#include "store/base/files.h"
 #include "store/base/node_files.h"
 
 const char *const reach_words[] = {

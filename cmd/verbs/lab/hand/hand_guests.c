@@ -2,7 +2,6 @@
 #include "cmd/verbs/lab/hand/hand_state.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>

@@ -1,7 +1,6 @@
 #include "cmd/verbs/lab/run/junit.h"
 
 #include <fcntl.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>

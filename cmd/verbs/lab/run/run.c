@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "cmd/base/console/complain.h"
-#include "cmd/base/console/output.h"
 #include "cmd/base/json_writer.h"
 #include "cmd/lab/base/allocate.h"
 #include "cmd/lab/sim/play/lines.h"

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "cmd/base/console/complain.h"
-#include "cmd/base/exit.h"
 #include "cmd/base/units.h"
 #include "cmd/lab/base/allocate.h"
 #include "cmd/lab/picture/export/csv.h"
