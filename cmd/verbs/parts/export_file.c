@@ -75,7 +75,7 @@ void export_write(struct export *export, enum export_format format)
 
 enum exit_code export_finish(struct export *export)
 {
-    export_flush(&export->writer);
+    (void)export_flush(&export->writer); /* An error stands in export->code. */
     writer_clear(&export->writer);
     return export->code;
 }

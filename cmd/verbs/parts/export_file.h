@@ -38,7 +38,7 @@ enum export_format export_format_of(const char *file);
 void export_check(struct command_line *line, enum export_format chosen);
 
 /* The writer's flush(). */
-bool export_flush(struct writer *writer);
+[[nodiscard]] bool export_flush(struct writer *writer);
 
 /* Prepares the writer, and writes its whole picture. */
 void export_write(struct export *export, enum export_format format);
