@@ -124,7 +124,8 @@ const struct command command_keys = {
         "as `gossip keys | while read key; do gossip get \"$key\"; done` waits for its own lock,\n"
         "and fails if the list is long. Save the list in a file first, or use `gossip view`.\n",
     .json =
-        "one object a line: key, count of its values, conflict if it has one, total if that is in "
+        "one object a line: key, count of its values, conflict if it has one, total (true) if the "
+        "key of that conflict belongs to "
         "a counter, and with --values "
         "values, context and perhaps concurrent_delete, as `get` has; or folder; or with --count "
         "only count",

@@ -1,6 +1,7 @@
 /* Puts a backup in the place of a stopped node's store. */
 #include "cmd/base/args/command.h"
 
+#include <errno.h>
 #include <string.h>
 
 #include "cmd/base/console/complain.h"
@@ -139,6 +140,14 @@ static enum exit_code restore(const struct command_line *line, const struct dire
     return code;
 }
 
+/* For such a directory, other verbs advise `init`, whose new key would not fit the backup. */
+static bool is_lost(const struct directory *directory)
+{
+    return !directory_holds(directory->path, DIRECTORY_KEY) &&
+           !directory_holds(directory->path, DIRECTORY_STORE) &&
+           !directory_holds(directory->path, DIRECTORY_STORE RESCUED_ENDING) && errno == ENOENT;
+}
+
 static enum exit_code run(struct command_line *line)
 {
     struct directory directory;
@@ -146,13 +155,24 @@ static enum exit_code run(struct command_line *line)
     struct restored restored = {};
     bool has_key = false;
     enum exit_code code;
+    int error;
     int lock;
 
     if (!command_line_read(line, nullptr) || !command_line_check(line, 1, 1))
         return line->code;
-    code = directory_open(line->directory, EXIT_CONFIGURATION, &directory);
-    if (code != EXIT_OK)
-        return code;
+    error = directory_find(line->directory, &directory, &explanation);
+    if (error >= 0 && is_lost(&directory)) {
+        directory_close(&directory);
+        error = GOSSIP_ERR_NOT_FOUND;
+    }
+    if (error == GOSSIP_ERR_NOT_FOUND)
+        explanation_set(&explanation,
+                        "restore: %s has no " DIRECTORY_KEY
+                        ", and a backup has none; put your copy of it back there, or name the "
+                        "node's own directory",
+                        line->directory);
+    if (error < 0)
+        return exit_explained(error, &explanation);
     code = directory_has(&directory, DIRECTORY_KEY, &has_key);
     if (code == EXIT_OK && !has_key) {
         code = exit_for(node_files_check(directory.descriptor, directory.path, &explanation));

@@ -12,7 +12,7 @@ import sys
 import unittest
 
 from cli_retention import PATIENTLY, RetentionFixture
-from fixture import GOSSIP, NO, NO_NODE, OK, PERMISSION, TIMED_OUT, USAGE, environment, wait_until
+from fixture import GOSSIP, NO, NO_NODE, OK, PERMISSION, TIMED_OUT, USAGE, Connection, environment, wait_until
 
 BRIEFLY = ("--timeout", "50ms")
 READS = ["get", "key"], ["get", "key", "--history"], ["keys"], ["view"]
@@ -59,6 +59,20 @@ class LackingTest(RetentionFixture):
         self.assertEqual(get.stdout.read(), "value")
         wait_until(lambda: self.do("a", "publish", "later") and watch.poll() is not None, "an event")
         self.assertIn("later", watch.stdout.read())
+
+    def test_a_waiting_watch_skips_no_own_event(self):
+        b = self.stranded()
+        self.do("b", "publish", "earlier")
+        watch = self.begin("b", "watch", "--after", "now", "--count", "1")
+        with contextlib.closing(Connection(self.path("b"))) as route:
+            route.request("GET", "/v1/watch?after=now&count=1")
+            wait_until(lambda: "gossip_api_watchers 2" in self.metrics("b"), "both wait")
+            self.do("b", "publish", "meanwhile")
+            self.up("a", join=b)
+            self.do("b", "wait", "caught-up")
+            wait_until(lambda: self.do("b", "publish", "later") and watch.poll() is not None, "an event")
+            self.assertIn("meanwhile", watch.stdout.read())
+            self.assertIn(b"meanwhile", route.getresponse().read())
 
     def test_restarted_node_stays_readable(self):
         a, b = self.pair()

@@ -169,7 +169,9 @@ class RestoresTest(RetentionFixture):
     def test_renewal_after_a_reboot_goes_on_with_yes(self):
         a, _ = self.pair()
         self.reboot(a)
-        self.assertEqual(self.call("a", "renew", "node").code, NO)
+        refused = self.call("a", "renew", "node")
+        self.assertEqual(refused.code, NO)
+        self.assertIn("in another container, add --yes", refused.err)
         self.assertIn("may hold some: b", self.call("a", "renew", "node", "--yes").err)
         self.up("a")
         self.assertRegex(self.do("a", "publish", "x"), r"^a#\w+:2\n")

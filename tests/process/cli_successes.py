@@ -221,6 +221,12 @@ class CursorTest(SuccessesFixture):
 
 
 class FilesTest(SuccessesFixture):
+    def test_a_lost_directory_needs_its_key(self):
+        self.do("a", "backup", self.path("early.db"))
+        os.mkdir(self.path("empty"))
+        for name in "empty", "missing":
+            self.check(self.call(name, "restore", self.path("early.db")), CONFIGURATION, err="put your copy of it back")
+
     def test_the_store_of_a_crashed_node(self):
         self.do("a", "backup", self.path("early.db"))
         self.do("a", "put", "order", "paid")

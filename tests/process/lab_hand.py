@@ -4,6 +4,7 @@
 usage: lab_hand.py GOSSIP DOCUMENT [NAME]...    DOCUMENT is docs/reference/lab.md; NAMEs choose tests
 """
 
+import glob
 import json
 import os
 import pty
@@ -64,6 +65,13 @@ class HandTest(labs.LabTest):
 
     def driver(self):
         return int(self.read("gossip-lab", "up.lock").split()[0])
+
+    def test_a_damaged_key_of_the_cluster_is_named(self):
+        self.lab("up", "2", "--period", "100ms")
+        (key,) = glob.glob(os.path.join(self.temporary, "*", "n1", "cluster.key"))
+        with open(key, "w", encoding="utf-8") as file:
+            file.write("nonsense\n")
+        self.assertIn(key, self.lab("evict", "n2", "by", "n1", code=NO))
 
     def test_values(self):
         """A read is shown, later statements can use it, and the script does the same again."""

@@ -142,6 +142,15 @@ class NetnsTest(LabTest):
                           code=DAMAGED)
         self.assertRegex(err, r"^gossip: lab: x.lab:2: found .*--on sim\n$")
 
+    def test_a_failing_program_shows_its_lines(self):
+        program = os.path.join(self.place, "ip")
+        with open(program, "w", encoding="utf-8") as file:
+            file.write("#!/bin/sh\necho first\necho second\nexit 1\n")
+        os.chmod(program, 0o755)
+        _, err = self.lab("run", self.write("nodes 2\n"), "--on", "netns", code=NO,
+                          before=["env", f"PATH={self.place}:{os.environ['PATH']}"])
+        self.assertRegex(err, r"^gossip: lab: no network can be made .* its log says: first \| second\n$")
+
     def test_interrupted(self):
         """Ctrl-C in any phase leaves no process, no namespace and no file behind."""
         self.assert_ends("netns", [lambda pid: os.listdir(self.temporary),

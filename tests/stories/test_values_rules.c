@@ -298,9 +298,10 @@ STORY(branches_in_turns, .stores = ON_SQLITE)
     story_end(story);
 }
 
-static struct gossip_values *open_all(struct gossip *gossip)
+static struct gossip_values *open_prefix(struct gossip *gossip, const char *prefix)
 {
-    const struct gossip_query all = {.size = sizeof(all), .key = "", .match = GOSSIP_MATCH_PREFIX};
+    const struct gossip_query all = {
+        .size = sizeof(all), .key = prefix, .match = GOSSIP_MATCH_PREFIX};
     struct gossip_values *values;
 
     assert_int_equal(gossip_values_open(gossip, &all, &values), GOSSIP_OK);
@@ -308,7 +309,7 @@ static struct gossip_values *open_all(struct gossip *gossip)
 }
 
 /* A full store drops a value that a later event replaces. A reading from before that event must not
- * take the key for missing. One from after it has lost nothing. */
+ * take the key for missing. One from after it has lost nothing, nor has one of other keys. */
 STORY(reading_notices_a_dropped_value, .stores = ON_SQLITE, .seeds = 1)
 {
     const struct gossip_retention rules = {.size = sizeof(rules), .keep_events = 1};
@@ -318,12 +319,17 @@ STORY(reading_notices_a_dropped_value, .stores = ON_SQLITE, .seeds = 1)
     struct gossip_time *time = gossip->options.time;
     struct gossip_values *before;
     struct gossip_values *after;
+    struct gossip_values *other;
+    struct gossip_publication untouched = story_put_of("stays", nullptr);
 
+    untouched.key = "other";
+    assert_true(world_publish_with(world, 0, &untouched));
     story_puts(world, 0, "old");
-    before = open_all(gossip);
+    before = open_prefix(gossip, "");
+    other = open_prefix(gossip, "other");
     story_puts(world, 0, "new");
     world_run(world, STORY_MINUTE_MS);
-    after = open_all(gossip);
+    after = open_prefix(gossip, "");
     checker_set_retention(world_checker(world), &rules);
     gossip->room.quota.is_pruning = true; /* The checker reads this. */
     assert_int_equal(
@@ -334,6 +340,9 @@ STORY(reading_notices_a_dropped_value, .stores = ON_SQLITE, .seeds = 1)
     assert_true(gossip->node->floor.marks.is_thinned);
     assert_int_equal(gossip_values_next(before, nullptr), GOSSIP_ERR_PRUNED);
     assert_int_equal(gossip_values_next(after, nullptr), 1);
+    assert_int_equal(gossip_values_next(other, nullptr), 1);
+    assert_int_equal(gossip_values_next(other, nullptr), 0);
+    gossip_values_close(other);
     gossip_values_close(before);
     gossip_values_close(after);
     story_end(story);

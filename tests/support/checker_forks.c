@@ -75,13 +75,12 @@ static bool is_apart_unnoticed(const struct node_record *a, const struct node_re
     return checker_is_cut(a, author, counts_get(&a->floors, author)) && is_apart(a, b, author);
 }
 
-/* A member that lies can confirm a branch that it does not have. The owner then keeps that branch.
- */
 bool checker_excuse_apart(struct checker *checker, const unsigned *nodes, size_t count,
                           bool is_noticed)
 {
     for (uint32_t author = 0; author < checker->history.author_count; author++) {
         for (size_t i = 0; i < count * count; i++) {
+            /* A liar can confirm a branch that it does not have. The owner then keeps it. */
             if (!(is_noticed ? is_apart : is_apart_unnoticed)(
                     &checker->nodes[nodes[i / count]], &checker->nodes[nodes[i % count]], author) ||
                 !(checker_is_split(checker, author) || (is_noticed && checker->has_liar)))

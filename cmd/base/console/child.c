@@ -107,14 +107,15 @@ enum exit_code child_complain(struct explanation *explanation, const char *verb,
     FILE *file = fopen(log, "re");
 
     complain_to(explanation, "%s: %s; its log says:", verb, what);
-    while (file && fgets(line, sizeof(line), file)) {
+    for (bool is_first = true; file && fgets(line, sizeof(line), file); is_first = false) {
         struct explanation so_far = explanation ? *explanation : (struct explanation){};
         struct text escaped = {};
 
         line[strcspn(line, "\n")] = '\0';
         text_add_escaped(&escaped, line, strlen(line), TEXT_ESCAPE_TERMINAL);
         if (explanation)
-            explanation_set(explanation, "%s %s", so_far.text, escaped.data ? escaped.data : "");
+            explanation_set(explanation, "%s%s %s", so_far.text, is_first ? "" : " |",
+                            escaped.data ? escaped.data : "");
         else
             fprintf(stderr, "  %s\n", escaped.data ? escaped.data : "");
         text_clear(&escaped);

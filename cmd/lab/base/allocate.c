@@ -14,7 +14,8 @@ void room_set_library(void)
 
 void room_give_up(size_t size)
 {
-    fprintf(stderr, "gossip lab: no memory for %zu bytes: run fewer nodes or events\n", size);
+    fprintf(stderr,
+            "gossip lab: no memory for %zu bytes: free some, or use fewer nodes or events\n", size);
     if (is_library)
         abort();
     exit(71); /* EX_OSERR */

@@ -105,6 +105,7 @@ bool api_put_read_off(struct api *api, const struct api_request *request,
     *response =
         (struct api_response){.pending = true,
                               .retry = use,
+                              .put_off_at = gossip_last_delivery(api->options.gossip),
                               .timeout_ms = (uint32_t)api_number(request, "timeout_ms", UINT32_MAX),
                               .watchers = watchers_enter(api, request, WATCHER_WAIT)};
     return true;

@@ -160,6 +160,7 @@ void api_handle_keys(struct api *api, const struct subject *subject,
     keys->stream.needs_from = gossip_last_delivery(subject->gossip) + 1;
     error = gossip_listing_open(subject->gossip, &query, &keys->listing);
     if (error >= 0 && request->plain && api_is_set(request, "for_deletes"))
-        error = host_cursor_now(subject->gossip, &keys->cursor);
+        error =
+            host_cursor_now(subject->gossip, gossip_last_delivery(subject->gossip), &keys->cursor);
     api_answer_stream(&keys->stream, error, request->plain ? API_TEXT : API_LINES, response);
 }

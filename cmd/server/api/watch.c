@@ -14,6 +14,7 @@
 #include "cmd/server/answers/json.h"
 #include "cmd/server/answers/log_filter.h"
 #include "cmd/server/api/shared_lines.h"
+#include "gossip/library/reads/cursor.h"
 #include "gossip/library/reads/reader_steps.h"
 #include "gossip/library/reads/values.h"
 #include "gossip/reader.h"
@@ -436,6 +437,7 @@ void api_handle_watch(struct api *api, const struct subject *subject,
     struct text notice = {};
     struct text after = {};
     struct api_watch *watch;
+    char *now = nullptr;
     const char *prefix;
     int error;
 
@@ -464,7 +466,10 @@ void api_handle_watch(struct api *api, const struct subject *subject,
     if (prefix)
         memcpy(watch->prefix, prefix, strlen(prefix) + 1);
     error = reader_create(subject->gossip, &watch->reader);
-    if (error >= 0 && (after.size == 0 || place(watch, subject, after.data, response, &notice)))
+    if (error >= 0 && request->put_off_at && after.size > 0 && strcmp(after.data, "now") == 0)
+        error = host_cursor_now(subject->gossip, *request->put_off_at, &now);
+    if (error >= 0 &&
+        (after.size == 0 || place(watch, subject, now ? now : after.data, response, &notice)))
         error = find_start(watch, subject, &notice);
     if (error == GOSSIP_ERR_PRUNED)
         api_answer_explained(
@@ -476,4 +481,5 @@ void api_handle_watch(struct api *api, const struct subject *subject,
     else
         text_clear(&notice);
     text_clear(&after);
+    free(now);
 }

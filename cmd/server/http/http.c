@@ -194,6 +194,7 @@ static bool handle(struct exchange *exchange, const char *method, const char *pa
                               .permit = exchange->caller->permit,
                               .is_verb = is_verb,
                               .may_wait = !exchange->is_retried,
+                              .put_off_at = exchange->is_retried ? &exchange->put_off_at : nullptr,
                               .wants_events = accept_prefers_events(&exchange->accept),
                               .last_id = connection_header(exchange->connection, "Last-Event-ID"),
                               .body = exchange->body,

@@ -138,6 +138,7 @@ static void retry(struct exchange *exchange, uint64_t now)
         now + api_retry_in_ms(exchange->http->api, &exchange->response, now - exchange->began_ms);
     if (now < exchange->deadline_ms)
         return;
+    exchange->put_off_at = exchange->response.put_off_at;
     api_response_clear(&exchange->response);
     exchange->answered = false;
     exchange->is_retried = true;

@@ -53,18 +53,18 @@ void export_check(struct command_line *line, enum export_format chosen)
 
 bool export_flush(struct writer *writer)
 {
-    struct export *export = (struct export *)writer;
+    struct exporter *exporter = (struct exporter *)writer;
 
-    if (export->code == EXIT_OK)
-        export->code = writer->text.failed
-                           ? complain_of_memory("no memory for the export, which is not complete")
-                           : output_write(export->output, writer->text.data, writer->text.size);
-    return export->code == EXIT_OK && !export->output->closed;
+    if (exporter->code == EXIT_OK)
+        exporter->code = writer->text.failed
+                             ? complain_of_memory("no memory for the export, which is not complete")
+                             : output_write(exporter->output, writer->text.data, writer->text.size);
+    return exporter->code == EXIT_OK && !exporter->output->closed;
 }
 
-void export_write(struct export *export, enum export_format format)
+void export_write(struct exporter *exporter, enum export_format format)
 {
-    struct writer *writer = &export->writer;
+    struct writer *writer = &exporter->writer;
 
     assert(format != EXPORT_NONE);
     if (format == EXPORT_SHIVIZ && writer->picture->event_count == 0 && !writer->extras.has_faults)
@@ -73,18 +73,18 @@ void export_write(struct export *export, enum export_format format)
     formats[format].write(writer);
 }
 
-enum exit_code export_finish(struct export *export)
+enum exit_code export_finish(struct exporter *exporter)
 {
-    (void)export_flush(&export->writer); /* An error stands in export->code. */
-    writer_clear(&export->writer);
-    return export->code;
+    (void)export_flush(&exporter->writer); /* An error stands in exporter->code. */
+    writer_clear(&exporter->writer);
+    return exporter->code;
 }
 
 enum exit_code export_run(const struct picture *picture, enum export_format format,
                           struct export_extras extras, struct output *output)
 {
-    struct export export = {.writer = {.picture = picture, .extras = extras, .flush = export_flush},
-                            .output = output};
+    struct exporter exporter = {
+        .writer = {.picture = picture, .extras = extras, .flush = export_flush}, .output = output};
 
     if (extras.has_exchanges && picture->exchange_count == 0)
         complain("lab: these results have no exchanges; play the script on sim to record them");
@@ -92,6 +92,6 @@ enum exit_code export_run(const struct picture *picture, enum export_format form
         complain("lab: the run has recorded its first %zu exchanges, and %" PRIu64
                  " later ones are missing",
                  picture->exchange_count, picture->exchanges_left_out);
-    export_write(&export, format);
-    return export_finish(&export);
+    export_write(&exporter, format);
+    return export_finish(&exporter);
 }

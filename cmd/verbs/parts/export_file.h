@@ -19,8 +19,7 @@ enum export_format {
 };
 
 /* A writer whose text goes to an output. */
-struct export
-{
+struct exporter {
     struct writer writer;
     struct output *output;
     enum exit_code code; /* The first error, which is printed. */
@@ -41,10 +40,10 @@ void export_check(struct command_line *line, enum export_format chosen);
 [[nodiscard]] bool export_flush(struct writer *writer);
 
 /* Prepares the writer, and writes its whole picture. */
-void export_write(struct export *export, enum export_format format);
+void export_write(struct exporter *exporter, enum export_format format);
 
 /* Writes the rest, frees all but the picture, and returns the first error. */
-enum exit_code export_finish(struct export *export);
+enum exit_code export_finish(struct exporter *exporter);
 
 /* Both print their errors. export_log() sends request, a GET of /v1/log, to the node of directory.
  */

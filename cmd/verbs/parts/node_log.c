@@ -17,7 +17,7 @@ constexpr int EVENTS_MAX = 250000;
 constexpr int COUNTERS_MAX = 12500000;
 
 struct log {
-    struct export export;
+    struct exporter exporter;
     struct picture picture;
     enum export_format format;
     uint32_t *by_name; /* Authors. */
@@ -67,14 +67,14 @@ static void add_hash(struct csv *csv, const uint8_t *hash)
 /* Adds part as a cell, and clears it. */
 static void move_cell(struct log *log, struct csv *csv, struct text *part)
 {
-    csv_add(csv, writer_string(&log->export.writer, part));
+    csv_add(csv, writer_string(&log->exporter.writer, part));
     text_clear(part);
 }
 
 static void add_row(struct log *log, const struct json_logged *logged)
 {
     const struct json_event *event = &logged->event;
-    struct csv csv = {.text = &log->export.writer.text};
+    struct csv csv = {.text = &log->exporter.writer.text};
     struct text part = {};
 
     text_add_time(&part, logged->time_ms);
@@ -86,7 +86,7 @@ static void add_row(struct log *log, const struct json_logged *logged)
     csv_add(&csv, logged->kind);
     csv_add(&csv, logged->key);
     csv_add_bytes(&csv, event->data, event->size);
-    writer_add_clock(&log->export.writer, &log->clock, &part);
+    writer_add_clock(&log->exporter.writer, &log->clock, &part);
     move_cell(log, &csv, &part);
     add_hash(&csv, event->hash);
     add_hash(&csv, event->has_supersedes ? event->supersedes : nullptr);
@@ -109,7 +109,7 @@ static void add_event(struct log *log, const struct json_logged *logged)
                    read->size > 0 ? " " : "");
     text_add_bytes(&caption, read->data,
                    read->size > WRITER_CAPTION_MAX ? WRITER_CAPTION_MAX + 1 : read->size);
-    log->export.writer.text.failed |= caption.failed;
+    log->exporter.writer.text.failed |= caption.failed;
     event.data = caption.data;
     event.size = caption.size;
     memcpy(event.hash, read->hash, sizeof(event.hash));
@@ -148,8 +148,8 @@ static bool take_line(void *context, const char *line, size_t size)
     }
     json_event_clear(&logged.event);
     counts_clear(&log->clock);
-    log->export.code = code;
-    return code == EXIT_OK && writer_goes_on(&log->export.writer);
+    log->exporter.code = code;
+    return code == EXIT_OK && writer_goes_on(&log->exporter.writer);
 }
 
 /* Gives each author with events a node, sorted by name. Epochs stay apart: their events can be
@@ -178,8 +178,8 @@ enum exit_code export_log(const struct ask *request, const char *directory,
                           enum export_format format, struct output *output)
 {
     struct log log = {
-        .export = {.writer = {.picture = &log.picture, .is_log = true, .flush = export_flush},
-                   .output = output},
+        .exporter = {.writer = {.picture = &log.picture, .is_log = true, .flush = export_flush},
+                     .output = output},
         .format = format};
     struct keyed_lines lines = {.take = take_line, .taker = &log};
     struct ask in_blocks = *request;
@@ -189,17 +189,18 @@ enum exit_code export_log(const struct ask *request, const char *directory,
     in_blocks.take = keyed_take_lines;
     in_blocks.taker = &lines;
     if (format == EXPORT_CSV)
-        text_add(&log.export.writer.text,
+        text_add(&log.exporter.writer.text,
                  "time,event,author,seq,kind,key,data,clock,hash,supersedes\n");
     code = ask(&in_blocks, directory);
-    log.export.writer.text.failed |= lines.line.failed;
+    log.exporter.writer.text.failed |= lines.line.failed;
     if (code != EXIT_OK)
-        log.export.code = code;
-    if (format != EXPORT_CSV && log.export.code == EXIT_OK && writer_goes_on(&log.export.writer)) {
+        log.exporter.code = code;
+    if (format != EXPORT_CSV && log.exporter.code == EXIT_OK &&
+        writer_goes_on(&log.exporter.writer)) {
         add_nodes(&log);
-        export_write(&log.export, format);
+        export_write(&log.exporter, format);
     }
-    code = export_finish(&log.export);
+    code = export_finish(&log.exporter);
     picture_clear(&log.picture);
     text_clear(&lines.line);
     free(log.by_name);

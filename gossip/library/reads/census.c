@@ -25,7 +25,7 @@ struct conflict {
 struct census {
     bool has_count;
     struct census_count count;
-    uint64_t revision;            /* As of values_revision(), when the last pass began. */
+    uint64_t revision;            /* As of revision_of(), when the last pass began. */
     struct gossip_values *before; /* Those that count is of; NULL if the next pass reads all. */
 
     /* The pass that is under way. */
@@ -221,10 +221,16 @@ static int read_changes(struct gossip *gossip, struct census *census)
     return error < 0 ? error : written.count == EVENTS_AT_ONCE;
 }
 
+/* Changes when keys can no longer be read as they were. */
+static uint64_t revision_of(const struct gossip *gossip)
+{
+    return values_revision(gossip) + gossip->node->lasting.thinnings + gossip->node->lasting.drops;
+}
+
 static bool is_on_track(const struct gossip *gossip)
 {
     return gossip->census != nullptr && gossip->census->before != nullptr &&
-           gossip->census->revision == values_revision(gossip);
+           gossip->census->revision == revision_of(gossip);
 }
 
 bool census_is_current(const struct gossip *gossip)
@@ -259,7 +265,7 @@ static int begin_pass(struct gossip *gossip, struct census *census)
     census->so_far.began_ms = handle_now_ms(gossip);
     census->so_far.delivery = gossip->node->delivery;
     census->followed = census->count.delivery;
-    census->revision = values_revision(gossip);
+    census->revision = revision_of(gossip);
     census->is_rough = false;
     return GOSSIP_OK;
 }

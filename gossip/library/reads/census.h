@@ -3,7 +3,8 @@
  *
  * The first pass reads all keys. A later one reads the events since the last, and each of their
  * keys as it was and as it is. So a write does nothing for the census. All keys are read again
- * after a cut or a peer's floor, when those events are pruned, and when that is less work.
+ * after a cut or a peer's floor, when those events or the old values are pruned, and when that is
+ * less work.
  */
 #ifndef GOSSIP_CENSUS_H
 #define GOSSIP_CENSUS_H

@@ -163,6 +163,21 @@ int cursor_pass_until(struct cursor *cursor, struct gossip *gossip, uint64_t del
     return error;
 }
 
+int cursor_pass_others(struct cursor *cursor, struct gossip *gossip)
+{
+    struct cursor now = {};
+    int error = cursor_pass_until(&now, gossip, gossip->node->delivery);
+
+    if (error >= 0)
+        error = cursor_reserve(cursor, gossip);
+    for (uint32_t i = 0; error >= 0 && i < gossip->node->authors.count; i++) {
+        if (gossip->node->authors.items[i]->in_run.first_written == 0)
+            cursor->passed[i] = now.passed[i];
+    }
+    cursor_clear(&now);
+    return error;
+}
+
 int cursor_pass_between(struct cursor *cursor, struct gossip *gossip, uint64_t after,
                         uint64_t delivery)
 {
@@ -311,11 +326,13 @@ char *cursor_to_text(const struct cursor *cursor, const struct gossip *gossip)
     return buffer == nullptr ? nullptr : cursor_write_text(cursor, gossip, buffer);
 }
 
-int host_cursor_now(struct gossip *gossip, char **ret_cursor)
+int host_cursor_now(struct gossip *gossip, uint64_t asked_at, char **ret_cursor)
 {
     struct cursor cursor = {};
-    int error = cursor_pass_until(&cursor, gossip, gossip->node->delivery);
+    int error = cursor_pass_until(&cursor, gossip, asked_at);
 
+    if (error >= 0 && asked_at != gossip->node->delivery)
+        error = cursor_pass_others(&cursor, gossip);
     if (error >= 0 && (*ret_cursor = cursor_to_text(&cursor, gossip)) == nullptr)
         error = GOSSIP_ERR_NOMEM;
     cursor_clear(&cursor);

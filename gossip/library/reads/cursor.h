@@ -35,8 +35,11 @@ bool cursor_refute(struct cursor *cursor, const struct gossip_event *event);
 /* Passes all events up to a delivery number. */
 int cursor_pass_until(struct cursor *cursor, struct gossip *gossip, uint64_t delivery);
 
-/* The same for a reader that has passed the floor and all events up to after. What it has passed
- * beyond stays passed. */
+/* Passes all events but those of the authors under which the node has written since its start. */
+int cursor_pass_others(struct cursor *cursor, struct gossip *gossip);
+
+/* cursor_pass_until() for a reader that has passed the floor and all events up to after. What it
+ * has passed beyond stays passed. */
 int cursor_pass_between(struct cursor *cursor, struct gossip *gossip, uint64_t after,
                         uint64_t delivery);
 
@@ -71,7 +74,8 @@ char *cursor_write_text(const struct cursor *cursor, const struct gossip *gossip
 /* Returns the cursor, the caller's to free; NULL without memory. */
 char *cursor_to_text(const struct cursor *cursor, const struct gossip *gossip);
 
-/* The same for all that the node holds. IO, DAMAGED, NOMEM. */
-int host_cursor_now(struct gossip *gossip, char **ret_cursor);
+/* The same for all that the node holds, without what it has written after the delivery asked_at.
+ * IO, DAMAGED, NOMEM. */
+int host_cursor_now(struct gossip *gossip, uint64_t asked_at, char **ret_cursor);
 
 #endif

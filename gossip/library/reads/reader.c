@@ -451,19 +451,10 @@ void reader_identify(struct gossip_reader *reader)
 /* Passes what others have written, once the node has it. INDEXING until then. */
 static int find_now(struct gossip_reader *reader)
 {
-    struct gossip *gossip = reader->gossip;
-    struct cursor now = {};
-    int error = gossip_values_ready(gossip, GOSSIP_USE_ACT, 0);
+    int error = gossip_values_ready(reader->gossip, GOSSIP_USE_ACT, 0);
 
     if (error >= 0)
-        error = cursor_pass_until(&now, gossip, gossip->node->delivery);
-    if (error >= 0)
-        error = cursor_reserve(&reader->cursor, gossip);
-    for (uint32_t i = 0; error >= 0 && i < gossip->node->authors.count; i++) {
-        if (gossip->node->authors.items[i]->in_run.first_written == 0)
-            reader->cursor.passed[i] = now.passed[i];
-    }
-    cursor_clear(&now);
+        error = cursor_pass_others(&reader->cursor, reader->gossip);
     if (error >= 0)
         error = reader_find_start(reader);
     reader->shown = reader->after;

@@ -192,7 +192,8 @@ const char *cause_of_budget(const struct subject *subject, struct telling *telli
         text_add(&telling->cause,
                  "this node opens more epochs a day than the budget allows, so its peers "
                  "will fall behind");
-        return "find out why it restarts, or raise --budget epochs at all nodes";
+        return "start or remove the members that are off, or set `restorable = no` if this machine "
+               "is never restored; then raise --budget epochs at its peers, or restart them";
     }
     if (name) {
         text_print(&telling->cause,
