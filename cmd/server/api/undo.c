@@ -165,7 +165,7 @@ void api_handle_undo(struct api *api, const struct subject *subject,
     static const struct api_stream_kind kind = {sizeof(struct undo_stream), .next = next_key,
                                                 .clear = clear};
     struct undo_stream *undo;
-    struct undo_range range;
+    struct undo_range range = {};
     const char *prefix;
     int result;
 
