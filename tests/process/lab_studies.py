@@ -121,6 +121,7 @@ class StudiesTest(LabTest):
     def test_the_last_member_does_not_wait_for_what_a_forgotten_put_had_seen(self):
         """The spare goes while it sends the newcomer's events, which the put of "note" had seen."""
         self.play("""nodes office shop spare late down late
+            config shop restorable = no
             put shop "price" "old"
             at 12s stop shop
             backup shop

@@ -214,7 +214,7 @@ def test_what_is_missing_is_named_with_the_line_that_installs_it(tmp_path):
     for name in "bash", "dirname", "awk":
         (tmp_path / "old" / name).parent.mkdir(exist_ok=True)
         (tmp_path / "old" / name).symlink_to(shutil.which(name))
-    assert "clang-22" in re.search(r"apt-get install (.*)", complaint(PATH=str(tmp_path / "old")))[1].split()
+    assert "clang-22" in re.search(r"apt-get install (.*)", complaint(CC="", PATH=str(tmp_path / "old")))[1].split()
     (tmp_path / "libsodium.pc").write_text("Name: s\nDescription: s\nVersion: 1.0.18\n")
     said = complaint(PKG_CONFIG_LIBDIR=str(tmp_path))
     assert "sqlite3, " in said and "libsqlite3-dev" in said and "sodium" not in said
