@@ -4,16 +4,19 @@
 usage: cli_browsing.py GOSSIP [NAME]...    GOSSIP is the command; NAMEs choose tests
 """
 
+import fcntl
 import json
 import os
 import pty
+import select
 import signal
 import subprocess
 import sys
+import termios
 import unittest
 
 from cli_retention import PATIENTLY, RetentionFixture
-from fixture import GOSSIP, NO, OK, PERMISSION, USAGE, environment, gossip, wait_until
+from fixture import GOSSIP, NO, OK, PATIENCE, PERMISSION, USAGE, environment, gossip, wait_until
 from sidecar import FLAGS, READER, SidecarFixture
 
 CONFLICT = 5
@@ -172,6 +175,25 @@ class ResolveTest(BrowsingFixture):
         self.assertIn("p/late was written meanwhile", result.err)
         self.assertEqual(self.one("a", "get", "p/a")["values"][0]["ttl_ms"], 3600000)
         self.assertEqual(self.keys("--kind", "delete"), ["p/revoked"])
+
+    def test_long_work_shows_a_bar(self):
+        for key in "p/a", "p/b":
+            self.conflict(key, "1", "2")
+        ours, theirs = pty.openpty()
+        self.addCleanup(os.close, ours)
+        self.addCleanup(os.close, theirs)
+        script = 'test $GOSSIP_KEY = p/a || read -r line <"$GATE"; cat'
+        os.mkfifo(self.path("gate"))
+        gate = os.open(self.path("gate"), os.O_RDWR)
+        self.addCleanup(os.close, gate)
+        with subprocess.Popen([GOSSIP, "resolve", "--dir", self.path("a"), "--prefix", "p/", "--with", script],
+                              stdout=subprocess.DEVNULL, stderr=theirs, start_new_session=True,
+                              env=environment(TERM="xterm", GATE=self.path("gate")),
+                              preexec_fn=lambda: fcntl.ioctl(2, termios.TIOCSCTTY, 0)) as process:
+            shown = os.read(ours, 200) if select.select([ours], [], [], PATIENCE)[0] else b""
+            os.write(gate, b"go\n")
+        self.assertRegex(shown, rb"^\rresolve: .*1 of 2")
+        self.assertEqual(process.returncode, OK)
 
     def test_what_it_leaves_alone(self):
         total = "n/" + self.one("a", "status")["author_id"]
