@@ -123,12 +123,10 @@ const struct command command_keys = {
         "such\n"
         "as `gossip keys | while read key; do gossip get \"$key\"; done` waits for its own lock,\n"
         "and fails if the list is long. Save the list in a file first, or use `gossip view`.\n",
-    .json =
-        "one object a line: key, count of its values, conflict if it has one, total (true) if the "
-        "key of that conflict belongs to "
-        "a counter, and with --values "
-        "values, context and perhaps concurrent_delete, as `get` has; or folder; or with --count "
-        "only count",
+    .json = "one object a line, with key and count (of its values), or with folder. A key in "
+            "conflict also has conflict, and \"total\":true if it belongs to a counter. --values "
+            "adds values, context and perhaps concurrent_delete, as in `get`. With --count, the "
+            "object has only count",
     .options = keys_options,
     .examples = "  gossip keys --dir n1 cart/\n"
                 "  gossip keys --dir n1 --delimiter /\n"

@@ -193,7 +193,8 @@ const char *cause_of_budget(const struct subject *subject, struct telling *telli
                  "this node opens more epochs a day than the budget allows, so its peers "
                  "will fall behind");
         return "start or remove the members that are off, or set `restorable = no` if this machine "
-               "is never restored; then raise --budget epochs at its peers, or restart them";
+               "is never restored; if writes wait already, restart the other nodes, or raise "
+               "--budget epochs there";
     }
     if (name) {
         text_print(&telling->cause,
