@@ -78,7 +78,10 @@ class NodeTest(Fixture):
     def test_an_evicted_node_does_not_deny_that_it_has_heard_a_member(self):
         office, shop = self.pair()
         self.assertEqual(gossip("evict", "--dir", office.directory, "--yes", "shop").code, OK)
-        self.assertRegex(self.shown("top", shop, "evicted"), r"(?m)^office .*this node is out of the cluster")
+        # Until the first exchange with it is overdue, the office counts as alive.
+        text = self.shown("top", shop, "is not asked")
+        self.assertRegex(text, r"(?m)^health +problem: evicted")
+        self.assertRegex(text, r"(?m)^office .*this node is out of the cluster")
 
     def test_all_views_give_one_advice(self):
         office, shop = self.pair()
