@@ -190,9 +190,17 @@ class ResolveTest(BrowsingFixture):
                               stdout=subprocess.DEVNULL, stderr=theirs, start_new_session=True,
                               env=environment(TERM="xterm", GATE=self.path("gate")),
                               preexec_fn=lambda: fcntl.ioctl(2, termios.TIOCSCTTY, 0)) as process:
-            shown = os.read(ours, 200) if select.select([ours], [], [], PATIENCE)[0] else b""
-            os.write(gate, b"go\n")
-        self.assertRegex(shown, rb"^\rresolve: .*1 of 2")
+            def look():
+                nonlocal shown
+                shown += os.read(ours, 200) if select.select([ours], [], [], 0)[0] else b""
+                return b"1 of 2" in shown  # On a slow machine, "0 of 2" comes first.
+
+            shown = b""
+            try:
+                wait_until(look, "the bar counts the first key")
+            finally:
+                os.write(gate, b"go\n")
+        self.assertRegex(shown, rb"\rresolve: [^\r]*1 of 2")
         self.assertEqual(process.returncode, OK)
 
     def test_what_it_leaves_alone(self):

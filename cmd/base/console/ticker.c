@@ -56,22 +56,23 @@ static struct traffic traffic_of(pid_t pid)
     return traffic;
 }
 
+/* One write, so that no terminal shows half a line. */
 static void draw(void)
 {
     struct traffic now = traffic_of(ticker.pid);
+    char progress[128] = "";
 
-    dprintf(STDERR_FILENO, "\r%s: %s", ticker.verb,
-            units_write_roughly(now_ms() - ticker.start_ms).text);
     if (ticker.total > 0)
-        dprintf(STDERR_FILENO, ", %" PRIu64 " of %" PRIu64 " %s", ticker.done, ticker.total,
-                ticker.things);
+        snprintf(progress, sizeof(progress), ", %" PRIu64 " of %" PRIu64 " %s", ticker.done,
+                 ticker.total, ticker.things);
     else if (ticker.things)
-        dprintf(STDERR_FILENO, ", %" PRIu64 " %s", ticker.done, ticker.things);
+        snprintf(progress, sizeof(progress), ", %" PRIu64 " %s", ticker.done, ticker.things);
     else if (now.read > ticker.before.read && now.written >= ticker.before.written)
-        dprintf(STDERR_FILENO, ", %s read, %s written",
-                units_write_size(now.read - ticker.before.read).text,
-                units_write_size(now.written - ticker.before.written).text);
-    dprintf(STDERR_FILENO, "\033[K");
+        snprintf(progress, sizeof(progress), ", %s read, %s written",
+                 units_write_size(now.read - ticker.before.read).text,
+                 units_write_size(now.written - ticker.before.written).text);
+    dprintf(STDERR_FILENO, "\r%s: %s%s\033[K", ticker.verb,
+            units_write_roughly(now_ms() - ticker.start_ms).text, progress);
     ticker.is_drawn = true;
 }
 
