@@ -47,14 +47,14 @@ static bool has_long_line(const struct text *text)
 
 static void write_again(const struct script *script)
 {
-    char error[SCRIPT_ERROR_MAX];
+    struct explanation explanation;
     struct text text = {};
     struct script again;
 
     script_print(script, &text);
     assert(!text.failed);
     if (!has_long_line(&text)) {
-        if (!script_read(&again, "again", text.data, text.size, error))
+        if (!script_read(&again, "again", text.data, text.size, &explanation))
             abort();
         assert(again.count == script->count && again.end_ms == script->end_ms);
         for (size_t i = 0; i < script->count; i++) {
@@ -70,32 +70,32 @@ static void write_again(const struct script *script)
 
 static void expand(const uint8_t *data, size_t size)
 {
-    char error[SCRIPT_ERROR_MAX];
+    struct explanation explanation;
     struct parameters none = {};
     struct text source = {};
     struct text text = {};
 
     if (size > 0)
         text_add_bytes(&source, data, size);
-    if (!parameters_expand(&none, &source, &text, error))
-        assert(strstr(error, ": found "));
+    if (!parameters_expand(&none, &source, &text, &explanation))
+        assert(strstr(explanation.text, ": found "));
     text_clear(&source);
     text_clear(&text);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    char error[SCRIPT_ERROR_MAX] = "";
+    struct explanation explanation = {};
     struct script script;
     unsigned line;
 
     expand(data, size);
-    if (script_read(&script, "x", (const char *)data, size, error)) {
+    if (script_read(&script, "x", (const char *)data, size, &explanation)) {
         check_bounds(&script);
-        (void)script_check_place(&script, "here", 1, error);
+        (void)script_check_place(&script, "here", 1, &explanation);
         write_again(&script);
     } else {
-        assert(sscanf(error, "x:%u: found ", &line) == 1 && line >= 1);
+        assert(sscanf(explanation.text, "x:%u: found ", &line) == 1 && line >= 1);
     }
     script_clear(&script);
     return 0;

@@ -25,11 +25,11 @@ struct tale {
 static void begin(struct tale *tale, const char *expectation)
 {
     char text[512];
-    char error[SCRIPT_ERROR_MAX] = "";
+    struct explanation explanation = {};
 
     snprintf(text, sizeof(text), "nodes 3\n%s\n", expectation);
-    if (!script_read(&tale->script, "x.lab", text, strlen(text), error))
-        fail_msg("%s", error);
+    if (!script_read(&tale->script, "x.lab", text, strlen(text), &explanation))
+        fail_msg("%s", explanation.text);
     journal_start(&tale->journal, tale->script.node_count);
     for (unsigned i = 0; i < NODES; i++)
         journal_started(&tale->journal, 0, i);

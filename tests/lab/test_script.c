@@ -387,25 +387,25 @@ static const struct {
 static void test_bad(void **)
 {
     for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
-        char error[SCRIPT_ERROR_MAX] = "";
-        char expected[SCRIPT_ERROR_MAX];
+        struct explanation explanation = {};
+        char expected[sizeof(explanation.text)];
         struct script script;
 
         snprintf(expected, sizeof(expected), "x.lab:%s", bad[i].error);
-        if (script_read(&script, "x.lab", bad[i].text, bad[i].size, error))
+        if (script_read(&script, "x.lab", bad[i].text, bad[i].size, &explanation))
             fail_msg("script %zu was taken: %s", i, bad[i].text);
-        assert_string_equal(error, expected);
+        assert_string_equal(explanation.text, expected);
         script_clear(&script);
     }
 }
 
 static void refuse(const char *text, size_t size, const char *expected)
 {
-    char error[SCRIPT_ERROR_MAX] = "";
+    struct explanation explanation = {};
     struct script script;
 
-    assert_false(script_read(&script, "x.lab", text, size, error));
-    assert_string_equal(error, expected);
+    assert_false(script_read(&script, "x.lab", text, size, &explanation));
+    assert_string_equal(explanation.text, expected);
     script_clear(&script);
 }
 
@@ -440,7 +440,7 @@ static void test_cut_off(void **)
 
     for (size_t i = 0; i < sizeof(whole); i++) {
         for (unsigned byte = 0; byte < 256; byte += i % 7 == 0 ? 1 : 51) {
-            char error[SCRIPT_ERROR_MAX] = "";
+            struct explanation explanation = {};
             char text[sizeof(whole)];
             struct script script;
             unsigned line;
@@ -449,8 +449,8 @@ static void test_cut_off(void **)
             memcpy(text, whole, sizeof(whole));
             if (i < sizeof(whole) - 1 && byte > 0)
                 text[i] = (char)byte;
-            if (!script_read(&script, "x.lab", text, size, error))
-                assert_int_equal(sscanf(error, "x.lab:%u: found ", &line), 1);
+            if (!script_read(&script, "x.lab", text, size, &explanation))
+                assert_int_equal(sscanf(explanation.text, "x.lab:%u: found ", &line), 1);
             script_clear(&script);
         }
     }
@@ -458,10 +458,10 @@ static void test_cut_off(void **)
 
 static void read_good(const char *text, struct script *ret_script)
 {
-    char error[SCRIPT_ERROR_MAX] = "";
+    struct explanation explanation = {};
 
-    if (!script_read(ret_script, "x.lab", text, strlen(text), error))
-        fail_msg("%s", error);
+    if (!script_read(ret_script, "x.lab", text, strlen(text), &explanation))
+        fail_msg("%s", explanation.text);
 }
 
 static void test_access(void **)
@@ -564,15 +564,15 @@ static void test_times(void **)
 
 static void add_bad(struct script *script, const char *line, const char *expected)
 {
-    char error[SCRIPT_ERROR_MAX] = "";
+    struct explanation explanation = {};
     char *text = strdup(script->text);
     size_t count = script->count;
     unsigned node_count = script->node_count;
     uint64_t end_ms = script->end_ms;
 
     assert_non_null(text);
-    assert_false(script_add(script, line, error));
-    assert_string_equal(error, expected);
+    assert_false(script_add(script, line, &explanation));
+    assert_string_equal(explanation.text, expected);
     assert_string_equal(script->text, text);
     assert_int_equal(script->size, strlen(text));
     assert_int_equal(script->count, count);
@@ -583,17 +583,17 @@ static void add_bad(struct script *script, const char *line, const char *expecte
 
 static void add_good(struct script *script, const char *line)
 {
-    char error[SCRIPT_ERROR_MAX] = "";
+    struct explanation explanation = {};
 
-    if (!script_add(script, line, error))
-        fail_msg("%s", error);
+    if (!script_add(script, line, &explanation))
+        fail_msg("%s", explanation.text);
 }
 
 /* Line by line, a script is the same as all at once; a line that does not fit leaves it as it was.
  */
 static void test_line_by_line(void **)
 {
-    char error[SCRIPT_ERROR_MAX] = "";
+    struct explanation explanation = {};
     struct script script;
     struct script again;
     char words[64];
@@ -615,9 +615,10 @@ static void test_line_by_line(void **)
     add_bad(&script, "", "found no statement, expected one");
     add_bad(&script, "kill n1\nkill n1", "found the byte 0x0a, expected text");
     add_bad(&script, "publish n1 \"", "found the end of the line in a text, expected \" behind it");
-    assert_false(script_check_place(&script, "there", 0, error));
-    assert_string_equal(error, "found nodes, which needs processes, expected what --on there can "
-                               "do");
+    assert_false(script_check_place(&script, "there", 0, &explanation));
+    assert_string_equal(explanation.text,
+                        "found nodes, which needs processes, expected what --on there can "
+                        "do");
     add_good(&script, "at +1s clone n2 as n3");
     script_take_back(&script);
     assert_int_equal(script.node_count, 2);
@@ -780,7 +781,7 @@ static void test_places(void **)
         {"disk n1 ok", ABILITY_DISKS},
     };
     struct script script;
-    char error[SCRIPT_ERROR_MAX];
+    struct explanation explanation;
 
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         unsigned all = (1U << ABILITIES) - 1;
@@ -788,16 +789,18 @@ static void test_places(void **)
 
         snprintf(text, sizeof(text), "nodes 2\n\n%s\n", cases[i].line);
         read_good(text, &script);
-        assert_true(script_check_place(&script, "here", all, error));
-        assert_false(script_check_place(&script, "here", all & ~(1U << cases[i].ability), error));
+        assert_true(script_check_place(&script, "here", all, &explanation));
+        assert_false(
+            script_check_place(&script, "here", all & ~(1U << cases[i].ability), &explanation));
         if (cases[i].ability != ABILITY_PROCESSES)
-            assert_non_null(strstr(error, "x.lab:3: found "));
+            assert_non_null(strstr(explanation.text, "x.lab:3: found "));
         script_clear(&script);
     }
     read_good("nodes 2\nstop n1\nbackup n1\nrestore n1 machine\n", &script);
-    assert_false(script_check_place(&script, "there", ~(1U << ABILITY_MACHINE), error));
-    assert_string_equal(error, "x.lab:4: found restore, which needs machines set back as a whole, "
-                               "expected what --on there can do: play it with --on sim");
+    assert_false(script_check_place(&script, "there", ~(1U << ABILITY_MACHINE), &explanation));
+    assert_string_equal(explanation.text,
+                        "x.lab:4: found restore, which needs machines set back as a whole, "
+                        "expected what --on there can do: play it with --on sim");
     script_clear(&script);
 }
 

@@ -17,7 +17,7 @@ import unittest
 GOSSIP = None
 EXAMPLES = None
 PATIENCE = 300
-OK, NO, USAGE, DAMAGED, INPUT_OUTPUT, CONFIGURATION = 0, 1, 2, 65, 74, 78
+OK, NO, USAGE, DAMAGED, NO_MEMORY, INPUT_OUTPUT, CONFIGURATION = 0, 1, 2, 65, 71, 74, 78
 
 
 class LabTest(unittest.TestCase):
@@ -80,6 +80,23 @@ class LabTest(unittest.TestCase):
                 "  ok      expect exit n3 137", "  ok      expect causal",
                 "FAILED: 7 of 11 checks did not pass"):
             self.assertIn(line, out)
+
+    def test_no_memory(self):
+        """Wherever the memory runs out, the lab says so, and does not abort."""
+        with open(GOSSIP, "rb") as program:
+            if b"__asan_init" in program.read():
+                self.skipTest("AddressSanitizer needs the whole address space")
+        script = self.write("nodes 4\npublish * 20\nat 2s stop n1\nbackup n1\nrestore n1\nclone n1 as n5\n")
+        told = 0
+        for limit in range(4 << 20, 256 << 20, 64 << 10):
+            done = subprocess.run(["prlimit", f"--as={limit}", GOSSIP, "lab", "run", script, "--seed", "1"],
+                                  cwd=self.place, capture_output=True, timeout=PATIENCE, check=False)
+            self.assertNotEqual(done.returncode, -signal.SIGABRT, (limit, done.stderr))
+            told += done.returncode == NO_MEMORY and b"no memory is left" in done.stderr
+            if done.returncode == OK:
+                break
+        self.assertEqual(done.returncode, OK, done.stderr)
+        self.assertGreater(told, 0)
 
     def test_bad_script(self):
         """A fault is one line, by file and line; nothing is played."""

@@ -12,10 +12,9 @@ void room_set_library(void)
     is_library = true;
 }
 
-void room_give_up(size_t size)
+void room_give_up(void)
 {
-    fprintf(stderr,
-            "gossip lab: no memory for %zu bytes: free some, or use fewer nodes or events\n", size);
+    fputs("gossip lab: no memory is left: free some, or use fewer nodes or events\n", stderr);
     if (is_library)
         abort();
     exit(71); /* EX_OSERR */
@@ -32,7 +31,7 @@ void *room_for(void *items, size_t *capacity, size_t count, size_t size)
         wider *= 2;
     room = realloc(items, wider * size);
     if (room == nullptr)
-        room_give_up(wider * size);
+        room_give_up();
     memset(room + *capacity * size, 0, (wider - *capacity) * size);
     *capacity = wider;
     return room;
@@ -43,7 +42,7 @@ void *room_new(size_t size)
     void *room = calloc(1, size);
 
     if (room == nullptr)
-        room_give_up(size);
+        room_give_up();
     return room;
 }
 
@@ -68,7 +67,7 @@ char *room_print(const char *format, ...)
 
     va_start(arguments, format);
     if (vasprintf(&text, format, arguments) < 0)
-        room_give_up(strlen(format));
+        room_give_up();
     va_end(arguments);
     return text;
 }
@@ -76,6 +75,6 @@ char *room_print(const char *format, ...)
 const char *room_text(const struct text *text)
 {
     if (text->failed)
-        room_give_up(text->size);
+        room_give_up();
     return text->data ? text->data : "";
 }

@@ -20,8 +20,8 @@ void *room_for(void *items, size_t *capacity, size_t count, size_t size);
 /* From now on the process ends by abort(), so that its exit code is not taken for its own. */
 void room_set_library(void);
 
-/* Ends the process, because there was no memory for size bytes. */
-[[noreturn]] void room_give_up(size_t size);
+/* Ends the process, because there is no memory. */
+[[noreturn]] void room_give_up(void);
 
 /* calloc() that ends the process when there is no memory. */
 void *room_new(size_t size);

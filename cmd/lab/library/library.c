@@ -75,14 +75,13 @@ static int count_failures(struct gossip_sim *sim)
 }
 
 /* The world is made at the first call, with all its nodes and settings. */
-static bool check_later(const struct gossip_sim *sim, size_t first,
-                        char ret_error[SCRIPT_ERROR_MAX])
+static bool check_later(const struct gossip_sim *sim, size_t first, struct explanation *explanation)
 {
     for (size_t i = first; sim->stage && i < sim->script.count; i++) {
         const struct statement *statement = &sim->script.statements[i];
 
         if (statement->kind == STATEMENT_CLONE || statement_has(statement, TRAIT_SETTING))
-            return script_fail(&sim->script, statement->line, ret_error,
+            return script_fail(&sim->script, statement->line, explanation,
                                "found %s, expected it in the first call",
                                statement_name(statement->kind));
     }
@@ -112,7 +111,7 @@ static int refuse_line(struct gossip_sim *sim, const char *error, const char *li
 int gossip_sim_do(struct gossip_sim *sim, const char *lines)
 {
     const struct script_extent before = script_extent(&sim->script);
-    char error[SCRIPT_ERROR_MAX];
+    struct explanation explanation;
     int failures;
 
     if (sim->is_playing)
@@ -121,10 +120,11 @@ int gossip_sim_do(struct gossip_sim *sim, const char *lines)
         return refuse(sim, GOSSIP_ERR_STOPPED, "the run is finished: open another sim");
     if (!lines)
         return refuse(sim, GOSSIP_ERR_INVALID, "the lines are NULL");
-    if (!script_add_lines(&sim->script, lines, error) || !check_later(sim, before.count, error) ||
-        !script_check_place(&sim->script, "sim", stage_program_ops.abilities, error)) {
+    if (!script_add_lines(&sim->script, lines, &explanation) ||
+        !check_later(sim, before.count, &explanation) ||
+        !script_check_place(&sim->script, "sim", stage_program_ops.abilities, &explanation)) {
         script_go_back(&sim->script, &before);
-        return refuse_line(sim, error, lines, before.line_count);
+        return refuse_line(sim, explanation.text, lines, before.line_count);
     }
     if (!sim->stage) {
         run_open(&sim->run, &sim->script);

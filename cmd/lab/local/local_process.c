@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "cmd/base/console/child.h"
+#include "cmd/lab/base/allocate.h"
 
 constexpr int ENDING_MS = 2000; /* A node that has stopped answering ends within this time. */
 constexpr int LOOK_MS = 5;
@@ -147,7 +148,7 @@ void local_add_faults(const struct local *local, unsigned node, struct text *ret
                        loss_ppm % 10000, link->duplicate_ppm / 10000, link->duplicate_ppm % 10000);
     }
     if (ret_text->failed)
-        abort(); /* No memory. */
+        room_give_up();
 }
 
 /* Tells the network and the nodes what their links do, if that has changed. */

@@ -180,7 +180,7 @@ bool local_run(struct local *local, unsigned number, const char *const *words)
 
     if (pid < 0)
         text_add(&said, strerror(errno));
-    local_read_file(path, STAGE_EXPLANATION_MAX, &said);
+    local_read_file(path, sizeof(local->base.explanation.text), &said);
     if (!is_done)
         local_refuse(local, "gossip %s fails at %s: %.*s", words[1], local_name(local, number),
                      (int)strcspn(room_text(&said), "\n"), room_text(&said));

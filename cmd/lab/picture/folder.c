@@ -59,7 +59,7 @@ static uint32_t look_up(const json_t *table, const char *name)
 static void enter(json_t *table, const char *name, uint32_t number)
 {
     if (json_object_set_new_nocheck(table, name, json_integer(number)) < 0)
-        room_give_up(strlen(name) + 1);
+        room_give_up();
 }
 
 /* ---- Fields. ---- */

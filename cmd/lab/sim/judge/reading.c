@@ -46,7 +46,7 @@ void reading_add_write(struct reading *reading, const char *node, uint64_t seq, 
     text_print(&reading->writes, "%s%s:%" PRIu64 " of %s", reading->writes.size > 0 ? ", " : "",
                node, seq, time);
     if (reading->writes.failed)
-        abort(); /* No memory. */
+        room_give_up();
 }
 
 void reading_take_output(struct reading *reading, int code, const char *output, size_t size)

@@ -122,7 +122,7 @@ void play_require(struct play *play, unsigned line, bool is_done)
     check = play_add_check(play, line);
     if (line == 0)
         snprintf(check->title, sizeof(check->title), "the run can go on");
-    text_print(&check->witness, "%s\n", play->stage->explanation);
+    text_print(&check->witness, "%s\n", play->stage->explanation.text);
     play_advise(play, check);
 }
 
@@ -226,7 +226,7 @@ static void tell_left_out(struct play *play, struct repeated *repeated)
         return;
     script_words(play->script, statement, words, sizeof(words));
     play->stage->warn("lab: `%s` is left out for now: %s", words,
-                      play->is_refused ? play->stage->explanation : "a node runs");
+                      play->is_refused ? play->stage->explanation.text : "a node runs");
     repeated->is_told = true;
 }
 
@@ -511,12 +511,12 @@ struct node_set play_chosen(const struct play *play)
 
 const char *play_failure(const struct play *play)
 {
-    return play->failed ? play->stage->explanation : nullptr;
+    return play->failed ? play->stage->explanation.text : nullptr;
 }
 
 const char *play_refusal(const struct play *play)
 {
-    return play->is_refused ? play->stage->explanation : nullptr;
+    return play->is_refused ? play->stage->explanation.text : nullptr;
 }
 
 const struct wiring *play_wiring(const struct play *play)

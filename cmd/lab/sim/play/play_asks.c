@@ -87,8 +87,8 @@ static bool get(struct play *play, const struct statement *statement)
         return true;
     }
     if (is_over && !play->failed) {
-        snprintf(stage->explanation, sizeof(stage->explanation), "%s cannot show the key: %s",
-                 play->script->nodes[node].name, reading->problem);
+        explanation_set(&stage->explanation, "%s cannot show the key: %s",
+                        play->script->nodes[node].name, reading->problem);
         if (play->script->by_hand)
             play->is_refused = true;
         else

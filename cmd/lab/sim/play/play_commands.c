@@ -51,8 +51,8 @@ static void tell_failure(struct play *play, const struct statement *statement,
     reading_quote(reading->key, strlen(reading->key), &line);
     text_print(&line, " has failed: %s", reading->problem);
     journal_notice(stage->journal, play_now(play), reading->node, room_text(&line));
-    snprintf(stage->explanation, sizeof(stage->explanation), "at %s, %s",
-             play->script->nodes[reading->node].name, line.data);
+    explanation_set(&stage->explanation, "at %s, %s", play->script->nodes[reading->node].name,
+                    line.data);
     if (play->script->by_hand)
         play->is_refused = true;
     else if (!has_bad_disk(play, reading->node) && !has_failed(play, statement))

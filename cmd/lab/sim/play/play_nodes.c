@@ -341,10 +341,10 @@ void play_at_node(struct play *play, const struct statement *statement, unsigned
     if (!act || act(play, statement, node))
         return;
     if (stage->is_unchanged && statement->every_ms > 0 && statement_has(statement, TRAIT_ERRAND)) {
-        journal_notice(stage->journal, play_now(play), node, stage->explanation);
+        journal_notice(stage->journal, play_now(play), node, stage->explanation.text);
         play_omit(play, OMISSION_LEFT_OUT, statement->line);
     } else if (play->script->by_hand && stage->is_unchanged) {
-        journal_notice(stage->journal, play_now(play), node, stage->explanation);
+        journal_notice(stage->journal, play_now(play), node, stage->explanation.text);
         play->is_refused = true;
     } else {
         play_require(play, statement->line, false);

@@ -279,9 +279,9 @@ bool sim_goes_on(struct sim *sim)
     }
     if (!world_stands_still(sim->world))
         return true;
-    snprintf(sim->base.explanation, sizeof(sim->base.explanation), "%s",
-             sim->program ? world_obstacle(sim->world)
-                          : "a node runs without end, and time stands still");
+    explanation_set(&sim->base.explanation, "%s",
+                    sim->program ? world_obstacle(sim->world)
+                                 : "a node runs without end, and time stands still");
     return false;
 }
 

@@ -10,7 +10,7 @@ bool stage_explain(struct stage *stage, bool is_unchanged, const char *format, .
     if (stage->signal != 0)
         return false; /* The run is over anyway. */
     va_start(arguments, format);
-    vsnprintf(stage->explanation, sizeof(stage->explanation), format, arguments);
+    explanation_vset(&stage->explanation, format, arguments);
     va_end(arguments);
     stage->is_unchanged = is_unchanged;
     return false;

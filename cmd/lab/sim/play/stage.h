@@ -19,13 +19,12 @@
 #include "gossip/transport.h"
 #include "gossip/values.h"
 
-constexpr int STAGE_EXPLANATION_MAX = 1024;
 constexpr int STAGE_WITNESS_MAX = 9000;
 
 struct stage {
     const struct stage_ops *ops;
     struct journal *journal; /* Lent. */
-    char explanation[STAGE_EXPLANATION_MAX];
+    struct explanation explanation;
     warner *warn;      /* Reaches the user at the keyboard; or NULL. */
     bool is_unchanged; /* The call that set explanation has changed nothing: the run can go on. */
     int signal;        /* The signal that ended the run; 0: none. */

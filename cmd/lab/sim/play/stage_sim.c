@@ -270,7 +270,7 @@ static bool sim_set_link(struct stage *stage, unsigned from, unsigned to,
     }
     if (!virtual_network_set_link(world_network(sim->world), sim->numbers[from], sim->numbers[to],
                                   &virtual))
-        abort(); /* No memory. */
+        room_give_up();
     return true;
 }
 

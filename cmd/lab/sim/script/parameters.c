@@ -19,7 +19,7 @@ struct expansion {
     struct parameters defaults;
     struct text *text;
     unsigned line;
-    char *error;
+    struct explanation *explanation;
 };
 
 void parameters_clear(struct parameters *parameters)
@@ -173,8 +173,8 @@ static bool read_default(struct expansion *expansion, const char *at)
 
     free(words);
     if (expected || !used || parameters_cases(&expansion->defaults) > 1) {
-        snprintf(expansion->error, SCRIPT_ERROR_MAX, "%u: found set, expected %s", expansion->line,
-                 expected ? expected : "one value: several go after --set");
+        explanation_set(expansion->explanation, "%u: found set, expected %s", expansion->line,
+                        expected ? expected : "one value: several go after --set");
         return false;
     }
     text_print(expansion->text, "# set %s=%s", used->name, parameter_value(used));
@@ -233,10 +233,11 @@ static const char *put_multiple(struct expansion *expansion, const char *at, con
             amount /= factor;
     }
     if (!is_good || *at != '}') {
-        snprintf(expansion->error, SCRIPT_ERROR_MAX,
-                 "%u: found $, expected a time or a whole number, multiplied or divided by whole "
-                 "numbers, such as ${day*7/2}",
-                 expansion->line);
+        explanation_set(
+            expansion->explanation,
+            "%u: found $, expected a time or a whole number, multiplied or divided by whole "
+            "numbers, such as ${day*7/2}",
+            expansion->line);
         return nullptr;
     }
     text_print(expansion->text, "%" PRIu64 "%s", amount, is_number ? "" : "ms");
@@ -254,15 +255,17 @@ static const char *put_in(struct expansion *expansion, const char *at)
     const char *value;
 
     if (length == 0 || (has_braces && !is_multiple && name[length] != '}')) {
-        snprintf(expansion->error, SCRIPT_ERROR_MAX,
-                 "%u: found $, expected a parameter such as $loss or ${delay}ms", expansion->line);
+        explanation_set(expansion->explanation,
+                        "%u: found $, expected a parameter such as $loss or ${delay}ms",
+                        expansion->line);
         return nullptr;
     }
     if (!parameter) {
-        snprintf(expansion->error, SCRIPT_ERROR_MAX,
-                 "%u: found $%.*s, which has no value, expected --set %.*s=VALUE, or a line `set "
-                 "%.*s=VALUE` above",
-                 expansion->line, length, name, length, name, length, name);
+        explanation_set(
+            expansion->explanation,
+            "%u: found $%.*s, which has no value, expected --set %.*s=VALUE, or a line `set "
+            "%.*s=VALUE` above",
+            expansion->line, length, name, length, name, length, name);
         return nullptr;
     }
     at = name + length + has_braces;
@@ -300,11 +303,11 @@ static void blame_lookalike(const struct expansion *expansion, const struct text
 {
     static const char signs[] = "#\xc2\xe2\xe3\xef"; /* Lookalikes begin with these bytes. */
     unsigned line = 1;
-    char found[128];
+    struct explanation found;
 
     for (const char *at = source->data; line <= expansion->line && *(at = find_sign(at, signs));) {
-        if (script_is_lookalike(at, source->data + source->size, found, sizeof(found))) {
-            snprintf(expansion->error, SCRIPT_ERROR_MAX, "%u: %s", line, found);
+        if (script_is_lookalike(at, source->data + source->size, &found)) {
+            explanation_set(expansion->explanation, "%u: %s", line, found.text);
             return;
         }
         line += *at == '\n';
@@ -313,9 +316,10 @@ static void blame_lookalike(const struct expansion *expansion, const struct text
 }
 
 bool parameters_expand(struct parameters *parameters, const struct text *source,
-                       struct text *ret_text, char ret_error[SCRIPT_ERROR_MAX])
+                       struct text *ret_text, struct explanation *explanation)
 {
-    struct expansion expansion = {.given = parameters, .text = ret_text, .error = ret_error};
+    struct expansion expansion = {
+        .given = parameters, .text = ret_text, .explanation = explanation};
     bool is_good = true;
 
     for (size_t start = 0; start < source->size && is_good;) {
@@ -335,6 +339,6 @@ bool parameters_expand(struct parameters *parameters, const struct text *source,
         blame_lookalike(&expansion, source);
     parameters_clear(&expansion.defaults);
     if (ret_text->failed)
-        abort(); /* No memory. */
+        room_give_up();
     return is_good;
 }

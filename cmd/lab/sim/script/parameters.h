@@ -41,8 +41,8 @@ const char *parameter_value(const struct parameter *parameter);
 void parameters_print(const struct parameters *parameters, bool with_all, struct text *ret_text);
 
 /* Adds source with the present values put in, line for line; `set` lines become comments. On an
- * error returns false and sets ret_error, which begins with the line's number. */
+ * error returns false and sets explanation, which begins with the line's number. */
 bool parameters_expand(struct parameters *parameters, const struct text *source,
-                       struct text *ret_text, char ret_error[SCRIPT_ERROR_MAX]);
+                       struct text *ret_text, struct explanation *explanation);
 
 #endif

@@ -196,7 +196,7 @@ static void read_lines(struct script_reader *reader, struct statement *ret_time)
 static bool finish_reading(struct script_reader *reader)
 {
     struct script *script = reader->script;
-    char *error = reader->error;
+    struct explanation *explanation = reader->explanation;
     bool failed;
 
     if (!reader->failed && script->node_count == 0) {
@@ -206,7 +206,7 @@ static bool finish_reading(struct script_reader *reader)
     reader_clear(reader);
     failed = reader->failed;
     free(reader);
-    return !failed && script_check(script, error);
+    return !failed && script_check(script, explanation);
 }
 
 void script_start(struct script *script, const char *name)
@@ -221,7 +221,7 @@ void script_start(struct script *script, const char *name)
 }
 
 bool script_read(struct script *script, const char *name, const char *text, size_t size,
-                 char ret_error[SCRIPT_ERROR_MAX])
+                 struct explanation *explanation)
 {
     struct script_reader *reader = room_new(sizeof(*reader));
     struct statement time;
@@ -229,8 +229,10 @@ bool script_read(struct script *script, const char *name, const char *text, size
     script_start(script, name);
     script->text = room_copy(text, size);
     script->size = size;
-    *reader = (struct script_reader){
-        .script = script, .at = script->text, .end = script->text + size, .error = ret_error};
+    *reader = (struct script_reader){.script = script,
+                                     .at = script->text,
+                                     .end = script->text + size,
+                                     .explanation = explanation};
     if (size > SCRIPT_SIZE_MAX) {
         reader->line = 1;
         reader_fail(reader, "found a file of %zu bytes, expected at most %d", size,
@@ -279,7 +281,7 @@ void script_go_back(struct script *script, const struct script_extent *extent)
 }
 
 static bool add_text(struct script *script, const char *text, bool is_one_statement,
-                     char ret_error[SCRIPT_ERROR_MAX])
+                     struct explanation *explanation)
 {
     const struct script_extent before = script_extent(script);
     struct script_reader *reader = room_new(sizeof(*reader));
@@ -290,7 +292,7 @@ static bool add_text(struct script *script, const char *text, bool is_one_statem
         length--;
     script->text = realloc(script->text, before.size + length + 2);
     if (!script->text)
-        abort(); /* No memory. */
+        room_give_up();
     memcpy(script->text + before.size, text, length);
     memcpy(script->text + before.size + length, "\n", 2);
     script->size = before.size + length + 1;
@@ -298,7 +300,7 @@ static bool add_text(struct script *script, const char *text, bool is_one_statem
                                      .at = script->text + before.size,
                                      .end = script->text + script->size,
                                      .line = before.line_count,
-                                     .error = ret_error};
+                                     .explanation = explanation};
     if (is_one_statement && strchr(text, '\n'))
         reader_fail(reader, "found the byte 0x0a, expected text");
     else if (script->size > SCRIPT_SIZE_MAX)
@@ -318,14 +320,14 @@ static bool add_text(struct script *script, const char *text, bool is_one_statem
     return false;
 }
 
-bool script_add(struct script *script, const char *line, char ret_error[SCRIPT_ERROR_MAX])
+bool script_add(struct script *script, const char *line, struct explanation *explanation)
 {
-    return add_text(script, line, true, ret_error);
+    return add_text(script, line, true, explanation);
 }
 
-bool script_add_lines(struct script *script, const char *lines, char ret_error[SCRIPT_ERROR_MAX])
+bool script_add_lines(struct script *script, const char *lines, struct explanation *explanation)
 {
-    return add_text(script, lines, false, ret_error);
+    return add_text(script, lines, false, explanation);
 }
 
 uint64_t script_pause(const struct script *script, uint64_t ms)
@@ -349,18 +351,19 @@ void script_take_back(struct script *script)
             last->kind == STATEMENT_CLONE ? last->copy : script->node_count);
 }
 
-bool script_fail(const struct script *script, unsigned line, char ret_error[SCRIPT_ERROR_MAX],
+bool script_fail(const struct script *script, unsigned line, struct explanation *explanation,
                  const char *format, ...)
 {
-    int length =
-        script->by_hand ? 0 : snprintf(ret_error, SCRIPT_ERROR_MAX, "%s:%u: ", script->name, line);
+    struct explanation cause;
     va_list arguments;
 
-    if (length < 0 || length >= SCRIPT_ERROR_MAX)
-        return false;
     va_start(arguments, format);
-    vsnprintf(ret_error + length, SCRIPT_ERROR_MAX - (size_t)length, format, arguments);
+    explanation_vset(&cause, format, arguments);
     va_end(arguments);
+    if (script->by_hand)
+        *explanation = cause;
+    else
+        explanation_set(explanation, "%s:%u: %s", script->name, line, cause.text);
     return false;
 }
 

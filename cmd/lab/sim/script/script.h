@@ -13,6 +13,7 @@
 
 #include "cmd/base/text.h"
 #include "cmd/lab/sim/script/node_set.h"
+#include "gossip/base/explanation.h"
 #include "gossip/retention.h"
 #include "transport/virtual/virtual.h"
 
@@ -26,7 +27,6 @@ constexpr int SCRIPT_EVENTS_MAX = 100000; /* In a whole script. */
 constexpr int SCRIPT_PAYLOAD_MAX = 65536;
 constexpr int SCRIPT_DAY_MS = 24 * 3600 * 1000;
 constexpr uint64_t SCRIPT_TIME_MAX = UINT64_C(400) * SCRIPT_DAY_MS;
-constexpr int SCRIPT_ERROR_MAX = 768;
 constexpr int SCRIPT_MARKS_MAX = 8;      /* In one text. */
 constexpr int SCRIPT_MARK_SIZE = 10;     /* The most digits that stand in for one. */
 constexpr int SCRIPT_CONFIG_MAX = 256;   /* Statements with config. */
@@ -441,14 +441,14 @@ void script_config(const struct script *script, unsigned node, size_t end,
 bool script_is_random(const struct script *script);
 
 /* Reads and checks text[size] (script_check.h). name is for errors; NULL: typed by hand. On an
- * error returns false and sets ret_error. Clear script in either case. */
+ * error returns false and sets explanation. Clear script in either case. */
 bool script_read(struct script *script, const char *name, const char *text, size_t size,
-                 char ret_error[SCRIPT_ERROR_MAX]);
+                 struct explanation *explanation);
 void script_clear(struct script *script);
 
 /* Adds a line with one statement, and checks the whole script again. On an error returns false,
- * sets ret_error and leaves script as it was. */
-bool script_add(struct script *script, const char *line, char ret_error[SCRIPT_ERROR_MAX]);
+ * sets explanation and leaves script as it was. */
+bool script_add(struct script *script, const char *line, struct explanation *explanation);
 
 /* How far a script has got. */
 struct script_extent {
@@ -464,7 +464,7 @@ struct script_extent {
  * script_add(), for any number of lines; the last one may be a time alone. script_go_back() removes
  * all that was added since script_extent(). */
 void script_start(struct script *script, const char *name);
-bool script_add_lines(struct script *script, const char *lines, char ret_error[SCRIPT_ERROR_MAX]);
+bool script_add_lines(struct script *script, const char *lines, struct explanation *explanation);
 struct script_extent script_extent(const struct script *script);
 void script_go_back(struct script *script, const struct script_extent *extent);
 
@@ -476,7 +476,7 @@ uint64_t script_pause(const struct script *script, uint64_t ms);
 void script_take_back(struct script *script);
 
 /* Writes an error in this line, with FILE:LINE before it. Returns false. */
-bool script_fail(const struct script *script, unsigned line, char ret_error[SCRIPT_ERROR_MAX],
+bool script_fail(const struct script *script, unsigned line, struct explanation *explanation,
                  const char *format, ...) __attribute__((format(printf, 4, 5)));
 
 /* The statement in this line; NULL: there is none. */
@@ -487,9 +487,9 @@ const struct statement *script_statement_in(const struct script *script, unsigne
 void script_words(const struct script *script, const struct statement *statement, char *ret_text,
                   size_t size);
 
-/* Whether the character at `at` only looks like a sign of the language. If so, sets ret_error to
+/* Whether the character at `at` only looks like a sign of the language. If so, sets explanation to
  * "found ..., expected ...". */
-bool script_is_lookalike(const char *at, const char *end, char *ret_error, size_t size);
+bool script_is_lookalike(const char *at, const char *end, struct explanation *explanation);
 
 /* The node with exactly this name; -1: there is none. */
 int script_find_node(const struct script *script, const char *name, size_t length);

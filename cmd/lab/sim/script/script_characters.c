@@ -54,8 +54,8 @@ static const struct {
     {0xff5c, "fullwidth vertical line", "|"},
 };
 
-static bool describe(const char *at, const char *end, bool only_quotes, char *ret_error,
-                     size_t size)
+static bool describe(const char *at, const char *end, bool only_quotes,
+                     struct explanation *explanation)
 {
     uint32_t point;
 
@@ -63,25 +63,25 @@ static bool describe(const char *at, const char *end, bool only_quotes, char *re
         return false;
     for (size_t i = 0; i < COUNT_OF(lookalikes); i++) {
         if (lookalikes[i].point == point && (!only_quotes || lookalikes[i].plain == quote)) {
-            snprintf(ret_error, size, "found U+%04" PRIX32 " (%s), expected %s", point,
-                     lookalikes[i].name, lookalikes[i].plain);
+            explanation_set(explanation, "found U+%04" PRIX32 " (%s), expected %s", point,
+                            lookalikes[i].name, lookalikes[i].plain);
             return true;
         }
     }
     return false;
 }
 
-bool script_is_lookalike(const char *at, const char *end, char *ret_error, size_t size)
+bool script_is_lookalike(const char *at, const char *end, struct explanation *explanation)
 {
-    return describe(at, end, false, ret_error, size);
+    return describe(at, end, false, explanation);
 }
 
 void reader_refuse_lookalike(struct script_reader *reader, const char *at, const char *end,
                              bool only_quotes)
 {
-    char error[SCRIPT_ERROR_MAX];
+    struct explanation explanation;
 
     for (; at < end && !reader->failed; at++)
-        if (describe(at, end, only_quotes, error, sizeof(error)))
-            reader_fail(reader, "%s", error);
+        if (describe(at, end, only_quotes, &explanation))
+            reader_fail(reader, "%s", explanation.text);
 }

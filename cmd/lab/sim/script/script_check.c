@@ -27,10 +27,10 @@ struct check {
     uint64_t latest_ms;
     uint64_t end_ms; /* The latest time at which the run ends. */
     uint64_t events;
-    char *error;
+    struct explanation *explanation;
 };
 
-#define fail(check, line, ...) script_fail((check)->script, line, (check)->error, __VA_ARGS__)
+#define fail(check, line, ...) script_fail((check)->script, line, (check)->explanation, __VA_ARGS__)
 
 /* ---- Time. ---- */
 
@@ -241,9 +241,9 @@ static bool check_processes(struct check *check, const struct statement *stateme
 }
 
 bool script_check_process(const struct script *script, const struct statement *statement,
-                          unsigned node, enum process process, char ret_error[SCRIPT_ERROR_MAX])
+                          unsigned node, enum process process, struct explanation *explanation)
 {
-    const struct check check = {.script = script, .error = ret_error};
+    const struct check check = {.script = script, .explanation = explanation};
 
     return statement_fits(statement->kind, process) ||
            fail_process(&check, statement, node, process, "");
@@ -287,9 +287,9 @@ static bool check_read(const struct check *check, const struct statement *statem
                 get->name);
 }
 
-bool script_check(struct script *script, char ret_error[SCRIPT_ERROR_MAX])
+bool script_check(struct script *script, struct explanation *explanation)
 {
-    struct check check = {.script = script, .error = ret_error};
+    struct check check = {.script = script, .explanation = explanation};
     bool has_begun = false;
 
     for (unsigned i = 0; i < script->node_count; i++) {
@@ -376,9 +376,9 @@ static bool check_program(const struct check *check, const struct statement *sta
 }
 
 bool script_check_place(const struct script *script, const char *place, unsigned abilities,
-                        char ret_error[SCRIPT_ERROR_MAX])
+                        struct explanation *explanation)
 {
-    const struct check check = {.script = script, .error = ret_error};
+    const struct check check = {.script = script, .explanation = explanation};
 
     for (size_t i = 0; i < script->count; i++) {
         const struct statement *statement = &script->statements[i];

@@ -11,20 +11,20 @@
 bool statement_fits(enum statement_kind kind, enum process process);
 
 /* Checks the script without its dropped statements, and sets script->end_ms. On an error returns
- * false and sets ret_error. */
-bool script_check(struct script *script, char ret_error[SCRIPT_ERROR_MAX]);
+ * false and sets explanation. */
+bool script_check(struct script *script, struct explanation *explanation);
 
 /* Whether statement makes sense for this node, which it names and whose process is in this state.
- * If not, sets ret_error. */
+ * If not, sets explanation. */
 bool script_check_process(const struct script *script, const struct statement *statement,
-                          unsigned node, enum process process, char ret_error[SCRIPT_ERROR_MAX]);
+                          unsigned node, enum process process, struct explanation *explanation);
 
 /* The line of the first check that does not wait for a `load` or `every` above it; 0: none. */
 unsigned script_find_early_check(const struct script *script);
 
 /* Whether place, which has these abilities (bits), can play the script, and the programs that the
- * script names can be run. If not, sets ret_error. */
+ * script names can be run. If not, sets explanation. */
 bool script_check_place(const struct script *script, const char *place, unsigned abilities,
-                        char ret_error[SCRIPT_ERROR_MAX]);
+                        struct explanation *explanation);
 
 #endif

@@ -47,7 +47,7 @@ struct script_reader {
     size_t next;
     /* A word for which this is true ends a list of nodes, even if a node has that name. Or NULL. */
     bool (*ends_nodes)(const struct token *token);
-    char *error;
+    struct explanation *explanation;
     bool failed;
 };
 

@@ -17,36 +17,36 @@ constexpr int TOKEN_SHOWN_MAX = 40;
 
 void reader_fail(struct script_reader *reader, const char *format, ...)
 {
-    char error[SCRIPT_ERROR_MAX];
+    struct explanation cause;
     va_list arguments;
 
     if (reader->failed)
         return; /* Only the first error is reported. */
     reader->failed = true;
     va_start(arguments, format);
-    vsnprintf(error, sizeof(error), format, arguments);
+    explanation_vset(&cause, format, arguments);
     va_end(arguments);
-    script_fail(reader->script, reader->line, reader->error, "%s", error);
+    script_fail(reader->script, reader->line, reader->explanation, "%s", cause.text);
 }
 
 void reader_refuse(struct script_reader *reader, const struct token *token, const char *format, ...)
 {
-    char expected[SCRIPT_ERROR_MAX];
+    struct explanation expected;
     struct text found = {};
     va_list arguments;
 
     va_start(arguments, format);
-    vsnprintf(expected, sizeof(expected), format, arguments);
+    explanation_vset(&expected, format, arguments);
     va_end(arguments);
     if (token->kind == TOKEN_END) {
-        reader_fail(reader, "found the end of the line, expected %s", expected);
+        reader_fail(reader, "found the end of the line, expected %s", expected.text);
         return;
     }
     text_add_escaped(&found, token->start,
                      token->length < TOKEN_SHOWN_MAX ? token->length : TOKEN_SHOWN_MAX,
                      TEXT_ESCAPE_ASCII);
     reader_fail(reader, "found %s%s, expected %s", found.data ? found.data : "",
-                token->length > TOKEN_SHOWN_MAX ? "..." : "", expected);
+                token->length > TOKEN_SHOWN_MAX ? "..." : "", expected.text);
     text_clear(&found);
 }
 

@@ -164,13 +164,13 @@ struct world_node *world_add_node(struct world *world, struct gossip_identity *i
         snprintf(name, sizeof(name), "n%u", node->number + 1);
         if (identity_make(world->crypto, world->cluster, name, rights_of(world, node->number), seed,
                           &node->identity) < 0)
-            abort(); /* No memory for secrets. */
+            room_give_up();
         node->owns_identity = true;
     }
     if (world->options.store == WORLD_SQLITE || node->is_observer) {
         node->disk = virtual_disk_create(splitmix_next(&node->lots));
         if (node->disk == nullptr)
-            abort();
+            room_give_up();
     }
     world_take_address(world, node);
     node->wake_ms = node->chores_ms = UINT64_MAX;
@@ -205,13 +205,13 @@ struct world *world_create(const struct world_options *options)
     for (size_t i = 0; i < sizeof(gate); i++)
         gate[i] = (uint8_t)(splitmix_next(&world->lots) >> 56);
     if (cluster_make(world->crypto, seed, gate, &world->cluster) < 0)
-        abort();
+        room_give_up();
     world->nodes = room_new(world->options.nodes_max * sizeof(*world->nodes));
     world->heap = room_new(world->options.nodes_max * sizeof(*world->heap));
     hosts = world->options.nodes_max + (options->rogue != nullptr);
     world->network = virtual_network_create(splitmix_next(&world->lots), hosts);
     if (world->network == nullptr)
-        abort();
+        room_give_up();
     virtual_network_set_tap(world->network, world_overhear, world);
     if (options->store == WORLD_SQLITE)
         virtual_disk_install(splitmix_next(&world->lots));

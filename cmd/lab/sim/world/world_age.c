@@ -3,6 +3,8 @@
 
 #include <stdlib.h>
 
+#include "cmd/lab/base/allocate.h"
+
 /* Creates the node's store with the number of its last start. */
 void world_age_store(struct world_node *node)
 {
@@ -18,7 +20,7 @@ void world_age_store(struct world_node *node)
              : virtual_disk_open_store(node->disk, WORLD_STORE_NAME, GOSSIP_SQLITE_CREATE, nullptr,
                                        0, &store)) < 0 ||
         store->ops->save(store, &record, 1) < 0)
-        abort(); /* No memory. The disk has no faults yet. */
+        room_give_up(); /* The disk has no faults yet. */
     if (node->disk == nullptr)
         node->store = store;
     else

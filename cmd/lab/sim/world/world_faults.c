@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/lab/base/allocate.h"
+
 static const char *const damage_names[VIRTUAL_DAMAGES] = {
     [VIRTUAL_DAMAGE_NONE] = "the process alone",
     [VIRTUAL_DAMAGE_LOST] = "unsynced writes lost",
@@ -86,7 +88,7 @@ void world_backup(struct world *world, unsigned number)
     virtual_disk_image_destroy(node->backup);
     node->backup = virtual_disk_copy(node->disk, false);
     if (node->backup == nullptr)
-        abort();
+        room_give_up();
     node->is_backup_flipped = node->is_flipped;
     if (world_checker_of(node) != nullptr)
         checker_backed_up(world->checker, number);
@@ -138,7 +140,7 @@ int world_restore_store(struct world *world, unsigned number)
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
         virtual_disk_remove(node->disk, names[i]);
     if (!virtual_disk_add(node->disk, node->store_backup, WORLD_STORE_NAME))
-        abort();
+        room_give_up();
     node->disk_is = CHECKER_SET_BACK_SEEN;
     node->is_flipped = false;
     memset(node->joined, 0, sizeof(node->joined));
@@ -190,7 +192,7 @@ static bool set_back(struct world *world, unsigned number, enum way_back way)
         return false;
     world_mend_crash(node);
     if (!put_back(node, way))
-        abort();
+        room_give_up();
     /* A node notices that its files are new ones, if the store held anything. In the other cases
      * judge_disk() finds out at the next start whether it can notice. */
     node->disk_is = way == OTHER_FILES ? CHECKER_SET_BACK_SEEN : CHECKER_SET_BACK_UNSEEN;
@@ -240,7 +242,7 @@ unsigned world_clone(struct world *world, unsigned number)
     clone = world_add_node(world, node->identity);
     image = virtual_disk_copy(node->disk, false);
     if (image == nullptr || !virtual_disk_restore(clone->disk, image))
-        abort();
+        room_give_up();
     virtual_disk_image_destroy(image);
     clone->disk_is = CHECKER_SET_BACK_SEEN;
     clone->is_flipped = node->is_flipped;

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/lab/base/allocate.h"
 #include "gossip/format/fingerprint.h"
 #include "gossip/library/lifecycle.h"
 #include "gossip/retention.h"
@@ -25,7 +26,7 @@ struct virtual_disk *world_copy_disk(const struct virtual_disk *disk, bool durab
     struct virtual_disk *copy = virtual_disk_create(1);
 
     if (image == nullptr || copy == nullptr || !virtual_disk_restore(copy, image))
-        abort();
+        room_give_up();
     virtual_disk_image_destroy(image);
     return copy;
 }
@@ -178,7 +179,7 @@ static void rebuild(struct world_node *node)
 
     if (new == nullptr || virtual_disk_open_store(new, WORLD_STORE_NAME, GOSSIP_SQLITE_CREATE,
                                                   nullptr, 0, &store) < 0)
-        abort();
+        room_give_up();
     error = open_offline(node, store, &gossip);
     if (error >= 0) {
         struct gossip_floor_recovery floor = {.size = sizeof(floor)};
@@ -195,7 +196,7 @@ static void rebuild(struct world_node *node)
                        node->number + 1, gossip_strerror(error));
     image = virtual_disk_copy(new, false);
     if (image == nullptr || !virtual_disk_copy_back(node->disk, image))
-        abort();
+        room_give_up();
     virtual_disk_image_destroy(image);
     virtual_disk_destroy(new);
     virtual_disk_destroy(old);

@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/lab/base/allocate.h"
+
 struct copying {
     struct gossip_store *to;
     const uint8_t *key;
@@ -65,7 +67,7 @@ int world_forget(struct world_node *node)
     if (error < 0 || !copying.has_started)
         return error;
     if (gossip_memory_open(&kept) < 0)
-        abort(); /* No memory. */
+        room_give_up();
     copying.to = kept;
     error = node->store->ops->load(node->store, copy_kept, &copying);
     node->store->ops->close(node->store);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/lab/base/allocate.h"
 #include "gossip/base/least.h"
 #include "gossip/format/datagram.h"
 #include "gossip/library/lifecycle.h"
@@ -451,7 +452,7 @@ void world_start(struct world *world, unsigned number)
     node->disk_is = CHECKER_AS_IT_WAS;
     node->transport = virtual_network_open(world->network, number, &node->address);
     if (node->transport == nullptr)
-        abort();
+        room_give_up();
     options.transport = node->transport;
     if (world_stands_still(world))
         return;

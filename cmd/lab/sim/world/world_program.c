@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "cmd/lab/base/allocate.h"
 #include "store/virtual/virtual_vfs.h"
 
 /* Runs take no virtual time. So a program that writes one event after the other gets this many
@@ -76,7 +77,7 @@ void world_start_program(struct world_node *node)
     if (node->vfs == nullptr)
         node->vfs = virtual_vfs_create(node->disk, &node->time);
     if (node->vfs == nullptr || notices_copy_from_now(node->gossip) < 0)
-        abort(); /* No memory. */
+        room_give_up();
     node->turn_ms = node->world->now_ms + PROGRAM_TURN_MS;
     result =
         program->start(program->context, node->number, &node->time, virtual_vfs_name(node->vfs));

@@ -226,11 +226,15 @@ void world_open_server(struct world_node *node, struct gossip_options *options,
     server->medium = (struct lan_medium){&node->time, -1, list_sources, broadcast, nullptr};
     server->lan.medium = server->options.is_lan ? &server->medium : nullptr;
     choose_joins(server, options);
-    if (log_open(-1, LOG_LOGFMT, &node->time, &server->log) < 0 ||
-        joins_open(server->options.joins, server->options.join_count, &server->around,
-                   &server->joins, &explanation) < 0 ||
-        joins_add_ways(server->joins, &server->inviter_file, &explanation) < 0)
-        abort(); /* No memory, or a join that can never be an address. */
+    result = log_open(-1, LOG_LOGFMT, &node->time, &server->log);
+    if (result >= 0)
+        result = joins_open(server->options.joins, server->options.join_count, &server->around,
+                            &server->joins, &explanation);
+    if (result >= 0)
+        result = joins_add_ways(server->joins, &server->inviter_file, &explanation);
+    if (result == GOSSIP_ERR_NOMEM)
+        room_give_up();
+    assert(result >= 0); /* Each join can be an address. */
     if (node->has_cluster_key)
         joins_note_founder(server->joins);
     *options = server->options.node;

@@ -56,8 +56,8 @@ enum exit_code hand_write_script(struct hand *hand)
 }
 
 /* Adds a statement to the script, with the time since the last one. On an error returns false and
- * sets ret_error. */
-static bool add_words(struct hand *hand, const char *words, char ret_error[SCRIPT_ERROR_MAX])
+ * sets explanation. */
+static bool add_words(struct hand *hand, const char *words, struct explanation *explanation)
 {
     uint64_t now_ms = hand_now(hand);
     const struct stage_ops *ops = hand->stage->ops;
@@ -68,9 +68,9 @@ static bool add_words(struct hand *hand, const char *words, char ret_error[SCRIP
                words);
     text_pad(&line, 56);
     text_print(&line, "# %s", units_write_exactly(now_ms).text);
-    is_added = script_add(hand->script, room_text(&line), ret_error);
+    is_added = script_add(hand->script, room_text(&line), explanation);
     text_clear(&line);
-    if (is_added && !script_check_place(hand->script, ops->name, ops->abilities, ret_error)) {
+    if (is_added && !script_check_place(hand->script, ops->name, ops->abilities, explanation)) {
         script_take_back(hand->script);
         return false;
     }
@@ -84,7 +84,7 @@ static const struct statement *last_statement(const struct hand *hand)
 
 /* Whether the last statement makes sense for the nodes as they are now. The script alone does not
  * always tell: a process may have ended by itself. */
-static bool check_now(const struct hand *hand, char ret_error[SCRIPT_ERROR_MAX])
+static bool check_now(const struct hand *hand, struct explanation *explanation)
 {
     const struct statement *statement = last_statement(hand);
     const struct journal *journal = hand->stage->journal;
@@ -92,7 +92,7 @@ static bool check_now(const struct hand *hand, char ret_error[SCRIPT_ERROR_MAX])
     for (unsigned i = 0; i < journal->node_count; i++) {
         if (node_set_has(&statement->nodes, i) && !statement->is_all && statement->every_ms == 0 &&
             !script_check_process(hand->script, statement, i, journal_process(journal, i),
-                                  ret_error))
+                                  explanation))
             return false;
     }
     return true;
@@ -109,7 +109,7 @@ static void carry_out(struct hand *hand)
 void hand_note_ends(struct hand *hand)
 {
     const struct journal *journal = hand->stage->journal;
-    char error[SCRIPT_ERROR_MAX];
+    struct explanation explanation;
     char words[SCRIPT_NAME_MAX + 64];
 
     for (unsigned i = 0; i < hand->script->node_count; i++) {
@@ -121,9 +121,9 @@ void hand_note_ends(struct hand *hand)
             continue;
         snprintf(words, sizeof(words), "kill %s", hand->script->nodes[i].name);
         /* The process is gone, even if that cannot be written to the script. */
-        if (!add_words(hand, words, error))
+        if (!add_words(hand, words, &explanation))
             complain("lab: the end of %s cannot be written down: %s", hand->script->nodes[i].name,
-                     error);
+                     explanation.text);
         else if (hand_write_script(hand) == EXIT_OK)
             carry_out(hand);
         else
@@ -136,29 +136,28 @@ void hand_note_ends(struct hand *hand)
 /* The run has failed, so no statement can be carried out. */
 static void tell_failure(const struct hand *hand, struct hand_answer *what)
 {
-    char text[STAGE_EXPLANATION_MAX + 128];
+    struct explanation explanation;
 
-    snprintf(text, sizeof(text), "the experiment cannot go on: %s; `gossip lab down` ends it",
-             play_failure(hand->play));
-    hand_refuse(what, EXIT_NO, text);
+    explanation_set(&explanation, "the experiment cannot go on: %s; `gossip lab down` ends it",
+                    play_failure(hand->play));
+    hand_refuse(what, EXIT_NO, explanation.text);
 }
 
 /* A clone needs room for a node that was not there at the start. */
-static bool make_room(struct hand *hand, char ret_error[SCRIPT_ERROR_MAX])
+static bool make_room(struct hand *hand, struct explanation *explanation)
 {
     struct stage *stage = hand->stage;
 
     if (last_statement(hand)->kind != STATEMENT_CLONE)
         return true;
     if (!stage->ops->add) {
-        snprintf(ret_error, SCRIPT_ERROR_MAX,
-                 "a machine cannot be added on %s while nodes run; clone in a script",
-                 stage->ops->name);
+        explanation_set(explanation,
+                        "a machine cannot be added on %s while nodes run; clone in a script",
+                        stage->ops->name);
         return false;
     }
     if (!stage->ops->add(stage)) {
-        snprintf(ret_error, SCRIPT_ERROR_MAX, "no machine can be added: %.600s",
-                 stage->explanation);
+        explanation_set(explanation, "no machine can be added: %s", stage->explanation.text);
         return false;
     }
     if (stage->journal->node_count < hand->script->node_count)
@@ -225,7 +224,7 @@ static void tell_done(const struct hand *hand, const struct guest *guest, uint64
  * has to be waited for. */
 static bool do_statement(struct hand *hand, const struct guest *guest, struct hand_answer *what)
 {
-    char error[SCRIPT_ERROR_MAX] = "";
+    struct explanation explanation = {};
     uint64_t time_ms = hand_now(hand);
     uint64_t last_ms = hand->last_ms;
     bool asks;
@@ -234,13 +233,13 @@ static bool do_statement(struct hand *hand, const struct guest *guest, struct ha
         tell_failure(hand, what);
         return true;
     }
-    if (!add_words(hand, guest->line, error)) {
-        hand_refuse(what, EXIT_USAGE, error);
+    if (!add_words(hand, guest->line, &explanation)) {
+        hand_refuse(what, EXIT_USAGE, explanation.text);
         return true;
     }
-    if (!check_now(hand, error)) {
+    if (!check_now(hand, &explanation)) {
         script_take_back(hand->script);
-        hand_refuse(what, EXIT_USAGE, error);
+        hand_refuse(what, EXIT_USAGE, explanation.text);
         return true;
     }
     asks = statement_has(last_statement(hand), TRAIT_ASKS);
@@ -250,15 +249,15 @@ static bool do_statement(struct hand *hand, const struct guest *guest, struct ha
         take_back(hand);
         return true;
     }
-    if (make_room(hand, error)) {
+    if (make_room(hand, &explanation)) {
         carry_out(hand);
         if (play_refusal(hand->play))
-            snprintf(error, sizeof(error), "%.700s", play_refusal(hand->play));
+            explanation_set(&explanation, "%s", play_refusal(hand->play));
     }
-    if (*error) {
+    if (*explanation.text) {
         take_back(hand);
         hand->last_ms = last_ms;
-        hand_refuse(what, EXIT_NO, error);
+        hand_refuse(what, EXIT_NO, explanation.text);
         return true;
     }
     if (asks) {
@@ -323,7 +322,7 @@ void hand_tell_status(struct hand *hand, bool is_json, struct text *ret_text)
 static void do_status(struct hand *hand, const struct guest *guest, struct hand_answer *what)
 {
     if (play_failure(hand->play) || !hand->stage->ops->read_clocks(hand->stage))
-        hand_refuse(what, EXIT_NO, hand->stage->explanation);
+        hand_refuse(what, EXIT_NO, hand->stage->explanation.text);
     hand_tell_status(hand, guest->is_json, &what->out);
 }
 
@@ -340,10 +339,10 @@ static void judge_all(struct hand *hand)
         script_take_back(hand->script);
     }
     for (size_t i = 0; i < sizeof(words) / sizeof(words[0]) && !play_failure(hand->play); i++) {
-        char error[SCRIPT_ERROR_MAX];
+        struct explanation explanation;
 
-        if (!add_words(hand, words[i], error)) {
-            complain("lab: cannot write down `%s`: %s", words[i], error);
+        if (!add_words(hand, words[i], &explanation)) {
+            complain("lab: cannot write down `%s`: %s", words[i], explanation.text);
             return;
         }
         carry_out(hand);

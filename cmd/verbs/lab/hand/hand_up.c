@@ -23,7 +23,7 @@ static enum exit_code make_script(const struct run_wish *wish, const char *nodes
                                   const char *period, const char *absent, struct script *ret_script)
 {
     const struct stage_ops *ops = wish->place->ops;
-    char error[SCRIPT_ERROR_MAX] = "";
+    struct explanation explanation = {};
     struct text text = {};
     struct gossip_time *time = gossip_system_time();
     bool is_read;
@@ -35,11 +35,11 @@ static enum exit_code make_script(const struct run_wish *wish, const char *nodes
         text_print(&text, "period %s\n", period);
     if (absent)
         text_print(&text, "absent-after %s\n", absent);
-    is_read = script_read(ret_script, nullptr, room_text(&text), text.size, error);
+    is_read = script_read(ret_script, nullptr, room_text(&text), text.size, &explanation);
     text_clear(&text);
-    if (is_read && script_check_place(ret_script, ops->name, ops->abilities, error))
+    if (is_read && script_check_place(ret_script, ops->name, ops->abilities, &explanation))
         return EXIT_OK;
-    complain("lab: up: %s", error);
+    complain("lab: up: %s", explanation.text);
     return EXIT_USAGE;
 }
 

@@ -65,24 +65,24 @@ enum exit_code run_load(const struct run_wish *wish, const struct text *source,
                         struct script *ret_script)
 {
     const struct stage_ops *ops = wish->place->ops;
-    char error[SCRIPT_ERROR_MAX];
+    struct explanation explanation;
     struct text text = {};
     struct text problem = {};
     enum exit_code code = EXIT_DAMAGED;
 
-    if (!parameters_expand(wish->parameters, source, &text, error)) {
+    if (!parameters_expand(wish->parameters, source, &text, &explanation)) {
         text_add_escaped(&problem, wish->name, strlen(wish->name), TEXT_ESCAPE_TERMINAL);
-        text_print(&problem, ":%s", error);
-    } else if (!script_read(ret_script, wish->name, text.data, text.size, error) ||
-               !script_check_place(ret_script, ops->name, ops->abilities, error)) {
-        text_print(&problem, "%s%s", error, wish->parameters->count > 0 ? "; with" : "");
+        text_print(&problem, ":%s", explanation.text);
+    } else if (!script_read(ret_script, wish->name, text.data, text.size, &explanation) ||
+               !script_check_place(ret_script, ops->name, ops->abilities, &explanation)) {
+        text_print(&problem, "%s%s", explanation.text, wish->parameters->count > 0 ? "; with" : "");
         parameters_print(wish->parameters, false, &problem);
     } else {
         ret_script->is_strict = wish->is_strict;
         code = check_used(wish->parameters, ret_script);
     }
     if (code == EXIT_DAMAGED)
-        complain("lab: %s", problem.failed ? error : problem.data);
+        complain("lab: %s", problem.failed ? explanation.text : problem.data);
     text_clear(&problem);
     text_clear(&text);
     return code;

@@ -87,12 +87,12 @@ static enum finding play_once(struct script *script, const struct goal *goal, bo
 static enum finding play_saved(const struct script *script, const struct goal *goal,
                                bool is_patient)
 {
-    char error[SCRIPT_ERROR_MAX];
+    struct explanation explanation;
     struct text text = {};
     struct script saved;
 
     script_print(script, &text);
-    if (!script_read(&saved, script->name, text.data, text.size, error))
+    if (!script_read(&saved, script->name, text.data, text.size, &explanation))
         return FOUND_NOTHING;
     for (size_t i = 0, kept = 0; i < script->count && kept < saved.count; i++)
         if (!script->statements[i].is_dropped)
@@ -113,9 +113,9 @@ static int find(const struct script *script, const struct goal *goal, bool is_pa
 /* An event that is lost must not become one that is still on its way. */
 static bool fails(struct script *script, const struct goal *goal)
 {
-    char error[SCRIPT_ERROR_MAX];
+    struct explanation explanation;
 
-    return script_check(script, error) && find(script, goal, false) == FOUND_SAME &&
+    return script_check(script, &explanation) && find(script, goal, false) == FOUND_SAME &&
            (!goal->can_wait || find(script, goal, true) == goal->later);
 }
 
@@ -227,12 +227,12 @@ unsigned reduce(struct script *script, const struct report *failed, reduce_progr
                         .line = failure->line,
                         .signature =
                             failure_signature_take(failed->script, failed->journal, failure)};
-    char error[SCRIPT_ERROR_MAX];
+    struct explanation explanation;
     unsigned tries = 0;
 
     settle_times(script);
     goal.can_wait = failure_signature_can_wait(script_statement_in(script, goal.line));
-    if (script_check(script, error) && find(script, &goal, false) == FOUND_SAME) {
+    if (script_check(script, &explanation) && find(script, &goal, false) == FOUND_SAME) {
         goal.later = goal.can_wait ? find(script, &goal, true) : FOUND_NOTHING;
         tries = drop_all(script, &goal, progress, context);
     }

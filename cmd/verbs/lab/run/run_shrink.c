@@ -26,7 +26,7 @@ static bool is_only_lax(const struct run *run)
 static void shrink(const struct run *run, struct text *ret_text)
 {
     const struct script *whole = run->report.script;
-    char error[SCRIPT_ERROR_MAX];
+    struct explanation explanation;
     struct script script;
     unsigned tries;
 
@@ -35,7 +35,7 @@ static void shrink(const struct run *run, struct text *ret_text)
                    whole->text);
         return;
     }
-    if (!script_read(&script, whole->name, whole->text, whole->size, error))
+    if (!script_read(&script, whole->name, whole->text, whole->size, &explanation))
         abort(); /* It was read before. */
     tries = reduce(&script, &run->report, tell_progress, nullptr);
     run_end_progress();
