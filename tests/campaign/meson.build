@@ -86,6 +86,10 @@ foreach name, words : {'log_after_an_overdraft': ['--small-disks', '258136435005
   test(name, simulate, suite: 'campaign', timeout: 300, args: ['--never-restored', words])
 endforeach
 
+# A false alarm that needs nodes with the default for restores.
+test('stranger_leaves', simulate, suite: 'campaign', timeout: 300,
+  args: ['--joint', '--limited', '233905251450'])
+
 # Campaigns reach the deepest calls of a node, such as those for forks, evictions and floors.
 if not is_sanitized
   test('small_stack', find_program('sh'), suite: 'campaign', timeout: 300, args: ['-c',
