@@ -172,6 +172,8 @@ void author_forget_unstored(struct author *author)
         author->in_run.first_written = 0;
     if (author->in_run.confirmed > author->stored.have)
         author->in_run.confirmed = author->stored.have;
+    if (author->in_run.covered > author->stored.have)
+        author->in_run.covered = author->stored.have;
 }
 
 void author_stir(struct authors *authors, struct author *author)

@@ -254,6 +254,30 @@ STORY(limit_after_a_mended_fork, .stores = ON_SQLITE, .seed = 1)
     story_end(story);
 }
 
+/* Only the peer's floor shows that the owner's events have a copy, and that floor finds no room.
+ * The size decides which save fails first. */
+STORY(limit_after_a_restore_to_pruned_events, .stores = ON_SQLITE, .seed = 1)
+{
+    for (unsigned count = 400; count <= 700; count += 100) {
+        begin_limited(story, 0);
+        write_keys("state", count, HOT_KEYS, 4000);
+        world_stop(world, OWNER);
+        world_backup(world, OWNER);
+        world_start(world, OWNER);
+        story_meet(world);
+        write_keys("forgotten", 1, 1, 4);
+        story_meet(world);
+        story_prune_all(world, PEER, STORY_SECOND_MS);
+        world_kill(world, OWNER, VIRTUAL_DAMAGE_NONE);
+        assert_true(world_restore(world, OWNER));
+        world_configure(world, OWNER, "store-max = 4MiB\n");
+        world_start(world, OWNER);
+        assert_true(world_run_until(world, story_in_step, 5 * (uint64_t)STORY_MINUTE_MS));
+        require_writes();
+        story_end(story);
+    }
+}
+
 /* The node ends at a sync, which has saved what the seed decides. Then the power fails. */
 STORY(crash_at_any_sync_loses_nothing, .stores = ON_SQLITE, .seed = 1, .is_dear = true)
 {

@@ -5,6 +5,7 @@
 #include "gossip/library/handle.h"
 #include "gossip/library/reads/consumer.h"
 #include "gossip/members/absence.h"
+#include "gossip/sync/recovery/gap.h"
 
 constexpr int NO_MEMORY_MAX = 3;
 constexpr int NO_DESCRIPTOR_PAUSE_MS = 1000;
@@ -90,6 +91,7 @@ int rebuild_node(struct gossip *gossip)
     if (error < 0)
         return error;
     gossip->past = past; /* Counters go on. */
+    gap_clear(stale);    /* A floor that is given up shows which own events may be pruned for it. */
     keep_run(gossip->node, stale);
     absence_keep(gossip->node, stale);
     gossip->saved = (struct gossip_stats){};

@@ -710,6 +710,7 @@ void gap_clear(struct gossip_node *node)
     fetch_clear(&node->gap->fetch);
     roster_clear(&node->gap->roster);
     free(node->gap);
+    node->gap = nullptr;
 }
 
 void gap_check(const struct gossip_node *node, const struct sample *sample)
