@@ -233,6 +233,17 @@ class LocalTest(LabTest):
         self.lab("run", "split", "--on", "local", "--shrink", code=USAGE)
         self.assertFalse(os.path.exists(os.path.join(self.place, "gossip-lab")))
 
+    def test_too_few_descriptors(self):
+        """The stage leaves its failure to the verdict, and prints nothing itself."""
+        script = self.write("nodes 6\npublish * 2\nexpect converged within 60s\n")
+        for limit in range(24, 64):
+            process = self.start("run", script, "--on", "local", before=["prlimit", f"--nofile={limit}:{limit}"])
+            out, err = process.communicate(timeout=labs.PATIENCE)
+            self.assertNotIn("cannot make a socket", err)
+            if process.returncode == labs.OK:
+                return
+        self.fail(out + err)
+
     def test_interrupted(self):
         """Ctrl-C in any phase leaves no process and no file behind."""
         self.assert_ends("local", [lambda pid: os.listdir(self.temporary),

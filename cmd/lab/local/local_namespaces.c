@@ -202,6 +202,8 @@ static bool fail_to_fence(struct local *local, unsigned number)
         (fseek(file, 1 - (long)sizeof(said), SEEK_END) == 0 || fseek(file, 0, SEEK_SET) == 0))
         size = fread(said, 1, sizeof(said) - 1, file);
     said[size] = '\0';
+    for (char *end = said; (end = strchr(end, '\n')) != nullptr;)
+        *end = end[1] == '\0' ? '\0' : '|';
     if (file)
         fclose(file);
     free(log);

@@ -155,6 +155,12 @@ bool local_is_sound(struct local *local);
 
 /* ---- Events and requests (local_watch.c). ---- */
 
+/* EXIT_NO_NODE if the node does not listen. Any other failure sets the explanation. */
+enum exit_code local_connect(struct local *local, unsigned number, struct client *ret_client);
+
+/* How many bytes of a node's answer an explanation shows: the start of its first line. */
+int local_first_line(const char *answer);
+
 /* A clock while it is read, entry by entry. */
 struct seen_clock {
     struct local *local;

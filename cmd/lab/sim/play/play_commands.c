@@ -1,7 +1,6 @@
 /* Carries out the user's commands, for run and expect output. */
 #include "cmd/lab/sim/play/play_state.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,7 +1,6 @@
 #include "cmd/lab/sim/play/stage.h"
 
 #include <stdarg.h>
-#include <stdio.h>
 
 bool stage_explain(struct stage *stage, bool is_unchanged, const char *format, ...)
 {

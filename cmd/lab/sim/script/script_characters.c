@@ -2,7 +2,6 @@
 #include "cmd/lab/sim/script/script_reader.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
 #include "gossip/base/utf8.h"
 

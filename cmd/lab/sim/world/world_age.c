@@ -1,8 +1,6 @@
 /* Nodes that seem to have run for ages: their counts do not begin at 1. */
 #include "cmd/lab/sim/world/world_state.h"
 
-#include <stdlib.h>
-
 #include "cmd/lab/base/allocate.h"
 
 /* Creates the node's store with the number of its last start. */

@@ -8,7 +8,6 @@
 #include "cmd/lab/sim/world/world_state.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "cmd/lab/base/allocate.h"

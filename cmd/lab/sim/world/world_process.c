@@ -2,7 +2,6 @@
 #include "cmd/lab/sim/world/world_state.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "cmd/lab/base/allocate.h"
@@ -53,6 +52,8 @@ void world_died(struct world_node *node, const char *doing, int error, const cha
 
     world_narrate(world, "n%u %s: %s: %s", node->number + 1, doing, gossip_strerror(error),
                   explanation);
+    if (!is_excused && world->checker != nullptr && error == GOSSIP_ERR_NOMEM)
+        room_give_up(); /* The machine has run out, which is no fault of the node. */
     if (!is_excused && world->checker != nullptr)
         checker_report(world->checker, INVARIANT_BOUNDS, "n%u %s: %s: %s", node->number + 1, doing,
                        gossip_strerror(error), explanation);

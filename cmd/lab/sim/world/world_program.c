@@ -2,7 +2,6 @@
 #include "cmd/lab/sim/world/world_state.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "cmd/lab/base/allocate.h"
 #include "store/virtual/virtual_vfs.h"

@@ -217,6 +217,8 @@ void world_open_server(struct world_node *node, struct gossip_options *options,
     struct explanation explanation;
     int result = node_options_read_text(node->config, &server->options, &explanation);
 
+    if (result == GOSSIP_ERR_NOMEM)
+        room_give_up();
     assert(result == GOSSIP_OK);
     for (size_t i = 0; i < server->options.settings.count; i++)
         assert(world_honours(server->options.settings.items[i].option));
