@@ -92,7 +92,7 @@ class LabTest(unittest.TestCase):
             done = subprocess.run(["prlimit", f"--as={limit}", GOSSIP, "lab", "run", script, "--seed", "1"],
                                   cwd=self.place, capture_output=True, timeout=PATIENCE, check=False)
             self.assertNotEqual(done.returncode, -signal.SIGABRT, (limit, done.stderr))
-            self.assertNotRegex(done.stdout, rb"I8.*\n.*out of memory", limit)
+            self.assertNotRegex(done.stdout, rb"I8, bounds.*: out of memory", limit)
             self.assertFalse(told and done.returncode < 0, (limit, done.returncode))  # Before, the loader may fail.
             told += done.returncode == NO_MEMORY and b"no memory is left" in done.stderr
             if done.returncode == OK:
