@@ -129,9 +129,14 @@ void diverged_end(struct gossip_node *node, struct author *author)
 
 void diverged_note_covered(struct author *author)
 {
-    uint64_t last = author->diverged != 0 ? author->diverged - 1 : author_have(author);
     uint64_t first = author->in_run.first_written;
+    uint64_t parted = author->in_run.parted > author->stored.floor ? author->in_run.parted : 0;
+    uint64_t last;
 
+    if (author->diverged != 0 && (parted == 0 || author->diverged < parted))
+        parted = author->diverged;
+    last = parted != 0 ? parted - 1 : author_have(author);
+    author->in_run.parted = parted;
     author->in_run.covered = first != 0 && first <= last ? first - 1 : last;
 }
 

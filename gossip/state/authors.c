@@ -174,6 +174,8 @@ void author_forget_unstored(struct author *author)
         author->in_run.confirmed = author->stored.have;
     if (author->in_run.covered > author->stored.have)
         author->in_run.covered = author->stored.have;
+    if (author->in_run.parted > author->stored.have)
+        author->in_run.parted = 0;
 }
 
 void author_stir(struct authors *authors, struct author *author)

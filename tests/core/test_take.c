@@ -215,6 +215,31 @@ GUARD(own_chain_diverges_at_the_first_event_that_the_floor_cannot_have)
     }
 }
 
+/* A second attempt at a floor may end before the page that has shown the fork to the first. */
+GUARD(branch_that_one_attempt_has_found_is_never_covered)
+{
+    struct author *own;
+
+    halt(1);
+    own = author_of(n1, n1);
+    for (size_t i = 0; i < 5; i++)
+        put(n1, nullptr);
+    own->in_run.first_written = 0;
+    diverged_note_covered(own);
+    assert_int_equal(own->in_run.covered, 6);
+
+    own->diverged = 4;
+    diverged_note_covered(own);
+    own->diverged = 0;
+    prune_all_but(n1, 3);
+    diverged_note_covered(own);
+    assert_int_equal(own->in_run.covered, 3);
+
+    prune_all_but(n1, 2); /* The floor has passed that branch. */
+    diverged_note_covered(own);
+    assert_int_equal(own->in_run.covered, 6);
+}
+
 /* n1 was set back, and has written two puts. n2 has pruned the put that n1 has forgotten. */
 GUARD(floor_waits_until_the_own_branch_is_written_again)
 {
@@ -427,6 +452,7 @@ int main(void)
         GUARD_TEST(values_and_memory_show_where_an_own_chain_has_diverged),
         GUARD_TEST(only_an_own_seal_shows_another_branch),
         GUARD_TEST(own_chain_diverges_at_the_first_event_that_the_floor_cannot_have),
+        GUARD_TEST(branch_that_one_attempt_has_found_is_never_covered),
         GUARD_TEST(floor_waits_until_the_own_branch_is_written_again),
         GUARD_TEST(copy_that_cannot_spare_the_other_branch_has_no_key),
         GUARD_TEST(chain_of_the_same_length_is_replaced),
