@@ -247,6 +247,12 @@ static void test_faults_of_the_program_fail_the_run(void **)
     says(sim, gossip_sim_finish(sim, nullptr), 1, "turn() has returned -99");
     gossip_sim_close(sim);
 
+    sim = begin(1, "nodes 1");
+    habits.result = GOSSIP_ERR_NOMEM; /* That is -1, which a program returns for any failure. */
+    assert_int_equal(gossip_sim_do(sim, "at +1s"), 0);
+    says(sim, gossip_sim_finish(sim, nullptr), 1, "turn() has returned -1");
+    gossip_sim_close(sim);
+
     for (uint64_t seed = 1; seed <= 5; seed++) { /* A kill does not hide that, nor come later. */
         sim = begin(seed, "nodes 1\nat 1s publish n1");
         habits.result = -99;

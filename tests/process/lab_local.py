@@ -235,7 +235,7 @@ class LocalTest(LabTest):
 
     def test_too_few_descriptors(self):
         """The stage leaves its failure to the verdict, and prints nothing itself."""
-        script = self.write("nodes 6\npublish * 2\nexpect converged within 60s\n")
+        script = self.write("nodes 6\npublish * 2\nexpect converged within 10s\n")
         for limit in range(24, 64):
             process = self.start("run", script, "--on", "local", before=["prlimit", f"--nofile={limit}:{limit}"])
             out, err = process.communicate(timeout=labs.PATIENCE)
