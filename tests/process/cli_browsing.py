@@ -16,7 +16,7 @@ import termios
 import unittest
 
 from cli_retention import PATIENTLY, RetentionFixture
-from fixture import GOSSIP, NO, OK, PATIENCE, PERMISSION, USAGE, environment, gossip, wait_until
+from fixture import GOSSIP, NO, OK, PERMISSION, USAGE, environment, gossip, wait_until
 from sidecar import FLAGS, READER, SidecarFixture
 
 CONFLICT = 5
