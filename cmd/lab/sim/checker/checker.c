@@ -770,6 +770,7 @@ void checker_saved(struct checker *checker, unsigned number, const struct gossip
     uint32_t own = node->own;
     bool must_open = node->must_open;
     bool may_fork = node->may_fork;
+    bool is_filled = node->is_filled;
     unsigned epochs = node->epochs;
     bool is_opening = false;
 
@@ -835,6 +836,7 @@ void checker_saved(struct checker *checker, unsigned number, const struct gossip
         node->answered = answered;
         node->must_open = must_open;
         node->may_fork = may_fork;
+        node->is_filled = is_filled;
         node->epochs = epochs;
         node->boot = boot;
         node->hlc = hlc;
