@@ -91,7 +91,8 @@ int rebuild_node(struct gossip *gossip)
     if (error < 0)
         return error;
     gossip->past = past; /* Counters go on. */
-    gap_clear(stale);    /* A floor that is given up shows which own events may be pruned for it. */
+    /* Giving up a floor notes which own events may be pruned. The new node needs that note. */
+    gap_clear(stale);
     keep_run(gossip->node, stale);
     absence_keep(gossip->node, stale);
     gossip->saved = (struct gossip_stats){};

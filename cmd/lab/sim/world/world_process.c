@@ -53,7 +53,7 @@ void world_died(struct world_node *node, const char *doing, int error, const cha
     world_narrate(world, "n%u %s: %s: %s", node->number + 1, doing, gossip_strerror(error),
                   explanation);
     if (!is_excused && world->checker != nullptr && error == GOSSIP_ERR_NOMEM)
-        room_give_up(); /* The machine has run out, which is no fault of the node. */
+        room_give_up(); /* The real machine lacks memory. That is no fault of the node. */
     if (!is_excused && world->checker != nullptr)
         checker_report(world->checker, INVARIANT_BOUNDS, "n%u %s: %s: %s", node->number + 1, doing,
                        gossip_strerror(error), explanation);
