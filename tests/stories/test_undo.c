@@ -114,12 +114,14 @@ static void drop_unseen(const struct question *question, const struct undo_step 
 {
     const struct node_record *node = &world_checker(question->world)->nodes[question->node];
     const struct history_event *wrong = nullptr;
+    uint64_t last = 0;
     size_t kept = 0;
 
     for (size_t i = 0; i < writes->count; i++) {
-        if (is_in_range(question, writes->events[i]) &&
-            (wrong == nullptr || wrong->seq < writes->events[i]->seq))
+        if (writes->events[i]->seq > last && is_in_range(question, writes->events[i])) {
             wrong = writes->events[i];
+            last = wrong->seq;
+        }
     }
     assert_non_null(wrong);
     for (size_t i = 0; wrong != nullptr && i < writes->count; i++) {
