@@ -367,6 +367,20 @@ static bool put_outlasts_a_branch_without_values(struct story *story)
     return story_values(world, BRANCHES_OFFICE)[0] != '\0';
 }
 
+static bool full_node_keeps_a_lost_branch(struct story *story)
+{
+    const struct gossip_retention all = {.size = sizeof(all)};
+    struct gossip_pruned pruned;
+    struct gossip_dot lost;
+    struct world *world = story_fill_holder_of_lost_branch(story, &lost);
+
+    world_ask_members(world, LOST_FULL);
+    world_run(world, 5 * STORY_SECOND_MS);
+    assert_true(world_is_sound(world));
+    assert_int_equal(world_prune(world, LOST_FULL, &all, &pruned), GOSSIP_OK);
+    return floor_of(world, LOST_FULL).events < lost.seq;
+}
+
 int main(int argc, char **argv)
 {
     static const struct {
@@ -386,6 +400,7 @@ int main(int argc, char **argv)
         {"eviction_on_a_new_branch_ends_in_step", eviction_on_a_new_branch_ends_in_step},
         {"pruned_delete_outlasts_an_old_branch", pruned_delete_outlasts_an_old_branch},
         {"put_outlasts_a_branch_without_values", put_outlasts_a_branch_without_values},
+        {"full_node_keeps_a_lost_branch", full_node_keeps_a_lost_branch},
     };
 
     for (size_t i = 0; i < sizeof(stories) / sizeof(stories[0]) && argc == 2; i++) {

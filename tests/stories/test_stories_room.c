@@ -20,6 +20,7 @@
 #include "gossip/membership.h"
 #include "gossip/values/segment.h"
 #include "tests/support/checks.h"
+#include "tests/support/story_branches.h"
 
 constexpr int MIB = 1 << 20;
 constexpr int ABSENT = STORY_HOUR_MS;
@@ -335,45 +336,17 @@ STORY(backlog_that_waits_for_one_event_fits_a_limit, .stores = ON_SQLITE, .seeds
     }
 }
 
-/* A member has pruned the new branch of a restored owner, and the full node holds the old one. */
 STORY(full_node_counts_no_copy_on_another_branch, .stores = ON_SQLITE, .seeds = 1)
 {
-    enum { OWNER, FULL, PRUNER };
-    struct world *world = story_begin_with(story, 3, &(struct world_options){.stopped = true});
     struct gossip_dot dot;
+    struct world *world = story_fill_holder_of_lost_branch(story, &dot);
     struct gossip *full;
     uint32_t pruner;
 
-    for (unsigned i = 0; i < 3; i++) {
-        world_configure(world, i,
-                        i == FULL     ? "store-max = 4MiB\n"
-                        : i == PRUNER ? "keep = 1\nabsent-after = 1m\n"
-                                      : "");
-        world_start(world, i);
-    }
-    story_tells(world, OWNER, "common");
-    story_meet(world);
-    story_back_up(world, OWNER);
-    world_stop(world, PRUNER);
-    dot.seq = story_tells(world, OWNER, "forgotten");
-    story_await(world, FULL, OWNER, dot.seq);
-    dot.author = story_author(world, FULL, OWNER);
-    story_set_back(world, OWNER);
-    story_part_all(world);
-    story_link(world, OWNER, PRUNER);
-    world_start(world, PRUNER);
-    for (unsigned i = 0; i < 6; i++)
-        story_tells(world, OWNER, "anew");
-    world_run(world, 20 * STORY_MINUTE_MS);
-    world_stop(world, OWNER);
-    world_set_other_files(world, FULL, 4 * MIB);
-    world_run(world, STORY_MINUTE_MS);
-    story_link(world, FULL, PRUNER);
-    world_run(world, STORY_MINUTE_MS);
-    world_ask_members(world, FULL);
+    world_ask_members(world, LOST_FULL);
     world_run(world, 5 * STORY_SECOND_MS);
-    full = world_gossip(world, FULL);
-    pruner = peers_find_key(&full->node->peers, world_identity(world, PRUNER)->key);
+    full = world_gossip(world, LOST_FULL);
+    pruner = peers_find_key(&full->node->peers, world_identity(world, LOST_PRUNER)->key);
     assert_int_equal(holdings_for_pruning(full->node->peers.items[pruner], dot.author, true),
                      dot.seq);
     assert_false(host_has_receipt(full, pruner, dot, false));

@@ -64,3 +64,36 @@ void story_take_floor_of_shop(struct world *world)
     world_wake(world, &world->nodes[BRANCHES_OFFICE]);
     assert_true(world_run_until(world, world_in_step, 10 * STORY_MINUTE_MS));
 }
+
+struct world *story_fill_holder_of_lost_branch(struct story *story, struct gossip_dot *ret_dot)
+{
+    struct world *world = story_begin_with(story, 3, &(struct world_options){.stopped = true});
+
+    for (unsigned i = 0; i < 3; i++) {
+        world_configure(world, i,
+                        i == LOST_FULL     ? "store-max = 4MiB\nabsent-after = 1m\n"
+                        : i == LOST_PRUNER ? "keep = 1\nabsent-after = 1m\n"
+                                           : "");
+        world_start(world, i);
+    }
+    story_tells(world, LOST_OWNER, "common");
+    story_meet(world);
+    story_back_up(world, LOST_OWNER);
+    world_stop(world, LOST_PRUNER);
+    ret_dot->seq = story_tells(world, LOST_OWNER, "forgotten");
+    story_await(world, LOST_FULL, LOST_OWNER, ret_dot->seq);
+    ret_dot->author = story_author(world, LOST_FULL, LOST_OWNER);
+    story_set_back(world, LOST_OWNER);
+    story_part_all(world);
+    story_link(world, LOST_OWNER, LOST_PRUNER);
+    world_start(world, LOST_PRUNER);
+    for (unsigned i = 0; i < 6; i++)
+        story_tells(world, LOST_OWNER, "anew");
+    world_run(world, 20 * STORY_MINUTE_MS);
+    world_stop(world, LOST_OWNER);
+    world_set_other_files(world, LOST_FULL, 4 << 20);
+    world_run(world, STORY_MINUTE_MS);
+    story_link(world, LOST_FULL, LOST_PRUNER);
+    world_run(world, STORY_MINUTE_MS);
+    return world;
+}

@@ -1,5 +1,5 @@
 /*
- * For stories in which a restored office and a shop have each pruned another branch of the office.
+ * For stories in which a node was restored unnoticed, and its branches are pruned.
  */
 #ifndef TESTS_STORY_BRANCHES_H
 #define TESTS_STORY_BRANCHES_H
@@ -19,5 +19,11 @@ void story_puts_at(struct world *world, unsigned node, const char *key);
 
 /* The office prunes what has arrived meanwhile, and is then told to take the floor of the shop. */
 void story_take_floor_of_shop(struct world *world);
+
+enum { LOST_OWNER, LOST_FULL, LOST_PRUNER };
+
+/* The owner is restored and then stopped, and the pruner has pruned its new branch. The full node
+ * has the only copy of the lost event, ret_dot, and has just met the pruner. */
+struct world *story_fill_holder_of_lost_branch(struct story *story, struct gossip_dot *ret_dot);
 
 #endif
