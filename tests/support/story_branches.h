@@ -1,5 +1,5 @@
 /*
- * For stories in which a node was restored unnoticed, and its branches are pruned.
+ * For stories in which a node has not noticed its restore, and nodes prune the two branches.
  */
 #ifndef TESTS_STORY_BRANCHES_H
 #define TESTS_STORY_BRANCHES_H
@@ -22,8 +22,9 @@ void story_take_floor_of_shop(struct world *world);
 
 enum { LOST_OWNER, LOST_FULL, LOST_PRUNER };
 
-/* The owner is restored and then stopped, and the pruner has pruned its new branch. The full node
- * has the only copy of the lost event, ret_dot, and has just met the pruner. */
+/* The owner was restored, has written a new branch, and is stopped. The pruner has pruned that
+ * branch. The full node has just met the pruner, and has the only copy of the lost event, ret_dot.
+ */
 struct world *story_fill_holder_of_lost_branch(struct story *story, struct gossip_dot *ret_dot);
 
 #endif
