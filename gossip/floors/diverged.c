@@ -130,7 +130,7 @@ void diverged_end(struct gossip_node *node, struct author *author)
 void diverged_note_covered(struct author *author)
 {
     uint64_t first = author->in_run.first_written;
-    uint64_t parted = author->in_run.parted > author->stored.floor ? author->in_run.parted : 0;
+    uint64_t parted = author->in_run.parted;
     uint64_t last;
 
     if (author->diverged != 0 && (parted == 0 || author->diverged < parted))

@@ -235,9 +235,9 @@ GUARD(branch_that_one_attempt_has_found_is_never_covered)
     diverged_note_covered(own);
     assert_int_equal(own->in_run.covered, 3);
 
-    prune_all_but(n1, 2); /* The floor has passed that branch. */
+    prune_all_but(n1, 2); /* The later events are still on that branch. */
     diverged_note_covered(own);
-    assert_int_equal(own->in_run.covered, 6);
+    assert_int_equal(own->in_run.covered, 3);
 }
 
 /* n1 was set back, and has written two puts. n2 has pruned the put that n1 has forgotten. */
@@ -279,8 +279,12 @@ GUARD(floor_waits_until_the_own_branch_is_written_again)
     n1->peers.items[0]->shown = SHOWN_ALL;
     commit(n1);
     assert_int_equal(n1->stats.reissued, 2);
+    diverged_note_covered(n1->authors.items[forked]);
+    assert_int_not_equal(n1->authors.items[forked]->in_run.parted, 0);
     OK(take_work(n1, take));
+    assert_int_equal(n1->authors.items[forked]->in_run.parted, 0);
     take_destroy(n1, take);
+    assert_int_equal(n1->authors.items[forked]->in_run.parted, 0);
 
     reload(n1);
     assert_int_equal(n1->authors.items[forked]->stored.have, 3);
