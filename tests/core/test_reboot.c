@@ -290,18 +290,22 @@ GUARD(wait_at_the_start)
 {
     enum { HEARD, DOUBT_HAS_WAITED, HAS_RESERVE, ENDS, IN_DOUBT = ENDS, DISK_IS_FULL, CASES };
 
-    for (int why = 0; is_case(why, CASES); why++) {
+    for (int i = 0; is_case(i, 2 * CASES); i++) {
+        int why = i % CASES;
+        bool hears_all = i >= CASES;
         struct amnesia *amnesia;
 
-        halt(2);
+        halt(3);
         amnesia = &n1->amnesia;
+        amnesia->reboot.stored_peers = n1->peers.count;
+        n1->peers.items[1]->state = hears_all ? GOSSIP_PEER_ALIVE : GOSSIP_PEER_SILENT;
         amnesia->start = START_HEARD;
         amnesia->heard_ms = n1->now_ms;
         amnesia->end_ms = n1->now_ms + GOSSIP_ALONE_AFTER_MS;
         amnesia->asked_count = 1;
         amnesia->asked[0].has_answered = true;
         amnesia->reboot.may_lack_events = why == IN_DOUBT || why == DOUBT_HAS_WAITED;
-        pass(n1, n1->options.period_ms - (why != DOUBT_HAS_WAITED));
+        pass(n1, node_periods(n1, hears_all ? 3 : 1) - (why != DOUBT_HAS_WAITED));
         n1->space.is_read_only = why == HAS_RESERVE || why == DISK_IS_FULL;
         n1->space.has_reserve = why == HAS_RESERVE;
         if (why == IN_DOUBT)

@@ -127,7 +127,8 @@ STORY(power_loss_among_all_members_opens_no_epoch, .stores = ON_SQLITE, .seeds =
     story_end(story);
 }
 
-static uint64_t first_write_ms(struct world *world, void (*end)(struct world *, unsigned))
+static uint64_t first_write_ms(struct world *world, void (*end)(struct world *, unsigned),
+                               size_t epochs)
 {
     uint64_t begun_ms;
 
@@ -137,7 +138,7 @@ static uint64_t first_write_ms(struct world *world, void (*end)(struct world *, 
         world_start(world, 0);
     } while (world_gossip(world, 0)->node->amnesia.may_be_copy);
     begun_ms = world_now(world);
-    assert_int_equal(epochs_after_a_write(world), 1);
+    assert_int_equal(epochs_after_a_write(world), epochs);
     return world_now(world) - begun_ms;
 }
 
@@ -150,8 +151,76 @@ STORY(reboot_costs_the_first_write_a_round_trip, .stores = ON_SQLITE, .seeds = 8
 
     virtual_network_set_default(world_network(world),
                                 &(struct virtual_link){.latency_ms = LATENCY_MS});
-    restart_ms = first_write_ms(world, world_stop);
-    assert_in_range(first_write_ms(world, world_reboot), 0, restart_ms + 2 * LATENCY_MS);
+    restart_ms = first_write_ms(world, world_stop, 1);
+    assert_in_range(first_write_ms(world, world_reboot, 1), 0, restart_ms + 2 * LATENCY_MS);
+    world_stop(world, 4);
+    assert_in_range(first_write_ms(world, world_reboot, 2), STORY_SECOND_MS,
+                    restart_ms + STORY_SECOND_MS + 2 * LATENCY_MS);
+    story_end(story);
+}
+
+static bool hears_all(struct world *world)
+{
+    const struct peers *peers = &world_gossip(world, 0)->node->peers;
+
+    for (size_t i = 0; i < peers->count; i++) {
+        if (peers->items[i]->state != GOSSIP_PEER_ALIVE)
+            return false;
+    }
+    return true;
+}
+
+/* n1 meets n3, and then loses its first exchange with it, or all of them. */
+STORY(first_write_waits_longer_for_a_member_that_is_alive, .stores = ON_SQLITE, .seeds = 8,
+      .has_bare_name = true)
+{
+    struct world *world = story_begin(story, 3);
+    bool is_cut_for_good = story->seed % 2 == 0;
+    uint64_t begun_ms;
+
+    virtual_network_set_default(world_network(world), &(struct virtual_link){.latency_ms = 20});
+    do {
+        world_run(world, STORY_MINUTE_MS);
+        reboot(world, 0);
+    } while (world_gossip(world, 0)->node->amnesia.may_be_copy);
+    begun_ms = world_now(world);
+    assert_true(world_publish(world, 0, "x", 1));
+    assert_true(world_run_until(world, hears_all, STORY_SECOND_MS));
+    story_unlink(world, 0, 2);
+    world_run(world, STORY_SECOND_MS / 2);
+    if (!is_cut_for_good)
+        story_link(world, 0, 2);
+    assert_int_equal(epochs_after_a_write(world), 1 + is_cut_for_good);
+    assert_in_range(world_now(world) - begun_ms, STORY_SECOND_MS, 3500);
+    story_end(story);
+}
+
+static struct story_figure joined_ms;
+
+static void bound_joined_ms(void)
+{
+    story_bound(&joined_ms, 1500, 3500);
+}
+
+/* The later members join while n1 is off, so n1 learns of them from the answer of n2. */
+STORY(member_that_joined_meanwhile_costs_no_epoch, .stores = ON_SQLITE, .seeds = 12,
+      .then = bound_joined_ms, .has_bare_name = true)
+{
+    unsigned nodes = 3 + (unsigned)(story->seed % 3);
+    struct world *world = story_begin_with(story, nodes, &(struct world_options){.stopped = true});
+    uint64_t begun_ms;
+
+    world_start(world, 0);
+    world_start(world, 1);
+    story_meet(world);
+    world_reboot(world, 0);
+    for (unsigned node = 2; node < nodes; node++)
+        world_start(world, node);
+    story_meet(world);
+    world_start(world, 0);
+    begun_ms = world_now(world);
+    assert_int_equal(epochs_after_a_write(world), 1);
+    story_note(&joined_ms, world_now(world) - begun_ms);
     story_end(story);
 }
 

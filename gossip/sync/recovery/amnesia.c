@@ -394,8 +394,7 @@ static bool advance_wait(struct gossip_node *node)
         amnesia->start = START_HEARD;
         amnesia->heard_ms = node->now_ms;
     }
-    if (amnesia->reboot.may_lack_events &&
-        node->now_ms - amnesia->heard_ms < node->options.period_ms)
+    if (amnesia->reboot.may_lack_events && node->now_ms - amnesia->heard_ms < reboot_wait_ms(node))
         return false;
     return !clone_is_open(node) &&
            (!amnesia->may_be_copy ||
@@ -482,10 +481,12 @@ uint64_t amnesia_deadline(const struct gossip_node *node)
 
     if (amnesia->start == START_HEARD && node->now_ms + node->options.period_ms < deadline)
         deadline = node->now_ms + node->options.period_ms;
-    if (amnesia->start == START_HEARD && amnesia->reboot.may_lack_events &&
-        amnesia->heard_ms + node->options.period_ms > node->now_ms &&
-        amnesia->heard_ms + node->options.period_ms < deadline)
-        deadline = amnesia->heard_ms + node->options.period_ms;
+    if (amnesia->start == START_HEARD && amnesia->reboot.may_lack_events) {
+        uint64_t end_ms = amnesia->heard_ms + reboot_wait_ms(node);
+
+        if (end_ms > node->now_ms && end_ms < deadline)
+            deadline = end_ms;
+    }
     for (size_t i = 0; i < amnesia->asked_count; i++) {
         if (amnesia->start == START_OVER || (start_is_over(amnesia) && node_saves_nothing(node)))
             break;

@@ -13,6 +13,8 @@
 /* A round of questions lasts this many timeouts. That allows for a few lost datagrams. In a longer
  * round, our lost events could move to a member that has answered already. */
 constexpr int ROUND_PATIENCES = 4;
+/* A lost first digest is repeated after one period, and a missing address is sought after two. */
+constexpr int HOPEFUL_PERIODS = 3;
 
 unsigned reboot_start(struct gossip_node *node, const struct gossip_node_config *config,
                       bool is_new)
@@ -22,6 +24,7 @@ unsigned reboot_start(struct gossip_node *node, const struct gossip_node_config 
     struct twin_range range;
 
     reboot->pause_ms = node->options.period_ms;
+    reboot->stored_peers = node->peers.count;
     if (config->twin == nullptr || (node->options.flags & GOSSIP_NEVER_RESTORED) != 0 || is_new ||
         MUSEUM(TRUST_REBOOT))
         return 0;
@@ -63,6 +66,17 @@ static bool can_all_answer(const struct gossip_node *node)
     return count > 0;
 }
 
+uint64_t reboot_wait_ms(const struct gossip_node *node)
+{
+    for (size_t i = 0; i < node->amnesia.reboot.stored_peers; i++) {
+        const struct peer *peer = node->peers.items[i];
+
+        if (must_answer(peer) && peer->state != GOSSIP_PEER_ALIVE)
+            return node->options.period_ms;
+    }
+    return node_periods(node, HOPEFUL_PERIODS);
+}
+
 /* Whether peer has confirmed that it holds no lost event of ours. It must also have the same
  * records, or it might know a member that we have forgotten and so do not ask. */
 static bool has_vouched(const struct gossip_node *node, const struct peer *peer)
@@ -84,6 +98,7 @@ static void begin_round(struct gossip_node *node)
         if (must_answer(peer) && patience < peer_patience(peer))
             patience = peer_patience(peer);
     }
+    node->amnesia.reboot.round_peers = node->peers.count;
     node->amnesia.reboot.end_ms = node->now_ms + ROUND_PATIENCES * patience;
 }
 
@@ -136,6 +151,12 @@ int reboot_time(struct gossip_node *node)
 
     if (!is_asking(node))
         return GOSSIP_OK;
+    /* An answer has shown us a member that the round does not ask. The first write is waiting, so
+     * the next round begins without a pause. */
+    if (reboot->end_ms != 0 && reboot->round_peers < node->peers.count) {
+        reboot->end_ms = 0;
+        reboot->due_ms = node->now_ms;
+    }
     if (reboot->end_ms != 0 && reboot->end_ms <= node->now_ms) {
         reboot->end_ms = 0;
         reboot->due_ms = node->now_ms + reboot->pause_ms;

@@ -11,6 +11,8 @@
 struct reboot {
     bool may_lack_events; /* We may have written events in this epoch that the store has lost. */
     uint64_t end_ms;      /* When this round of questions to all members ends; 0: there is none. */
+    size_t stored_peers;  /* How many peers we knew at the start, */
+    size_t round_peers;   /* and when the last round began. */
     uint64_t due_ms;
     uint64_t pause_ms; /* How long to wait if the next round fails. */
 };
@@ -24,6 +26,10 @@ unsigned reboot_start(struct gossip_node *node, const struct gossip_node_config 
 
 /* Keeps the present doubt for a core that is made again in this process. */
 void reboot_remember(struct gossip_node *node);
+
+/* How long after the first answer a write waits for the others. That is one period if a member
+ * seems to be off, and longer if only lost datagrams or new members may be the cause. */
+uint64_t reboot_wait_ms(const struct gossip_node *node);
 
 /* Returns whether the hashes answer our question. */
 bool reboot_receive(struct gossip_node *node, uint32_t peer, const struct wire_hashes *hashes);
