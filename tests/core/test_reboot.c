@@ -70,6 +70,10 @@ GUARD(all_members_must_vouch)
         OK(reboot_time(n1));
         assert_int_equal(n1->amnesia.reboot.may_lack_events, why >= SURE_CASES);
         assert_int_equal(epoch_is_due(n1), why >= SURE_CASES);
+        if (why == NEW_MEMBER_HERE) {
+            assert_int_equal(n1->amnesia.reboot.end_ms, 0);
+            assert_int_equal(n1->amnesia.reboot.due_ms, n1->now_ms);
+        }
     }
 }
 
@@ -289,23 +293,27 @@ GUARD(one_new_epoch_ends_the_doubt)
 GUARD(wait_at_the_start)
 {
     enum { HEARD, DOUBT_HAS_WAITED, HAS_RESERVE, ENDS, IN_DOUBT = ENDS, DISK_IS_FULL, CASES };
+    enum { HEARS_ALL, ONE_IS_SILENT, HAS_EVIDENCE, IS_CUT, OUTLOOKS };
 
-    for (int i = 0; is_case(i, 2 * CASES); i++) {
+    for (int i = 0; is_case(i, OUTLOOKS * CASES); i++) {
         int why = i % CASES;
-        bool hears_all = i >= CASES;
+        int outlook = i / CASES;
         struct amnesia *amnesia;
 
         halt(3);
         amnesia = &n1->amnesia;
         amnesia->reboot.stored_peers = n1->peers.count;
-        n1->peers.items[1]->state = hears_all ? GOSSIP_PEER_ALIVE : GOSSIP_PEER_SILENT;
+        if (outlook == ONE_IS_SILENT)
+            peer_of(n1, n3)->state = GOSSIP_PEER_SILENT;
+        amnesia->evidence = outlook == HAS_EVIDENCE ? GOSSIP_EVIDENCE_SIDE : 0;
+        author_of(n1, n1)->stored.cut = outlook == IS_CUT ? 2 : 0;
         amnesia->start = START_HEARD;
         amnesia->heard_ms = n1->now_ms;
         amnesia->end_ms = n1->now_ms + GOSSIP_ALONE_AFTER_MS;
         amnesia->asked_count = 1;
         amnesia->asked[0].has_answered = true;
         amnesia->reboot.may_lack_events = why == IN_DOUBT || why == DOUBT_HAS_WAITED;
-        pass(n1, node_periods(n1, hears_all ? 3 : 1) - (why != DOUBT_HAS_WAITED));
+        pass(n1, node_periods(n1, outlook == HEARS_ALL ? 3 : 1) - (why != DOUBT_HAS_WAITED));
         n1->space.is_read_only = why == HAS_RESERVE || why == DISK_IS_FULL;
         n1->space.has_reserve = why == HAS_RESERVE;
         if (why == IN_DOUBT)

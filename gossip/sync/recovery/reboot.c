@@ -68,6 +68,8 @@ static bool can_all_answer(const struct gossip_node *node)
 
 uint64_t reboot_wait_ms(const struct gossip_node *node)
 {
+    if (node->amnesia.evidence != 0 || node->authors.items[node->self]->stored.cut != 0)
+        return node->options.period_ms; /* An epoch is due whatever the members answer. */
     for (size_t i = 0; i < node->amnesia.reboot.stored_peers; i++) {
         const struct peer *peer = node->peers.items[i];
 
@@ -151,8 +153,8 @@ int reboot_time(struct gossip_node *node)
 
     if (!is_asking(node))
         return GOSSIP_OK;
-    /* An answer has shown us a member that the round does not ask. The first write is waiting, so
-     * the next round begins without a pause. */
+    /* An answer has shown us a member that the round does not ask. A write may be waiting, so the
+     * next round begins without a pause. */
     if (reboot->end_ms != 0 && reboot->round_peers < node->peers.count) {
         reboot->end_ms = 0;
         reboot->due_ms = node->now_ms;

@@ -27,8 +27,8 @@ unsigned reboot_start(struct gossip_node *node, const struct gossip_node_config 
 /* Keeps the present doubt for a core that is made again in this process. */
 void reboot_remember(struct gossip_node *node);
 
-/* How long after the first answer a write waits for the others. That is one period if a member
- * seems to be off, and longer if only lost datagrams or new members may be the cause. */
+/* How long after the first answer a write waits for the others. That is one period if a stored
+ * member seems to be off, and longer if only lost datagrams or new members may be the cause. */
 uint64_t reboot_wait_ms(const struct gossip_node *node);
 
 /* Returns whether the hashes answer our question. */

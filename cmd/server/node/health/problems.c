@@ -349,7 +349,7 @@ void problems_explain_start(const struct gossip_start *start, struct text *ret_t
                        seconds);
         else if (start->answered == start->asked)
             text_add(ret_text, ": other nodes have answered; this node still makes sure that no "
-                               "copy of it is running");
+                               "copy of it is running, and that no member has more of its events");
         else
             text_print(ret_text,
                        ": %u of %u nodes have answered which of this node's events they have; in "
