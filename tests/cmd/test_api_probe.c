@@ -1,4 +1,5 @@
 /* Whether a node is well and ready, and its figures, as the local API tells them. */
+#include "cmd/server/node/health/problems.h"
 #include "tests/cmd/api_world.h"
 
 #define TEXT_TYPE "text/plain; charset=utf-8"
@@ -82,6 +83,18 @@ static void test_start(void **)
     assert_int_equal(figure(node, "gossip_start_state{state=\"ready\"}"), 1);
     assert_int_equal(figure(node, "gossip_problem{problem=\"waiting\"}"), 0);
     destroy_world(world);
+}
+
+static void test_start_after_the_first_answers(void **)
+{
+    struct text text = {};
+
+    problems_explain_start(
+        &(struct gossip_start){.state = GOSSIP_START_ASKING, .asked = 3, .answered = 3}, &text);
+    assert_string_equal(text.data,
+                        "asking: other nodes have answered; this node still makes sure that no "
+                        "copy of it is running, and that no member has more of its events");
+    text_clear(&text);
 }
 
 /* A node that ends is well to its end, and no longer ready. */
@@ -272,10 +285,11 @@ static void test_figures(void **)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_start),   cmocka_unit_test(test_end),
-        cmocka_unit_test(test_failed),  cmocka_unit_test(test_full_disk),
-        cmocka_unit_test(test_evicted), cmocka_unit_test(test_methods),
-        cmocka_unit_test(test_figures), cmocka_unit_test(test_probes_alone),
+        cmocka_unit_test(test_start),        cmocka_unit_test(test_start_after_the_first_answers),
+        cmocka_unit_test(test_end),          cmocka_unit_test(test_failed),
+        cmocka_unit_test(test_full_disk),    cmocka_unit_test(test_evicted),
+        cmocka_unit_test(test_methods),      cmocka_unit_test(test_figures),
+        cmocka_unit_test(test_probes_alone),
     };
 
     return cmocka_run_group_tests(tests, nullptr, nullptr);
