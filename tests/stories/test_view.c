@@ -169,6 +169,37 @@ STORY(listing_skips_only_deleted_keys, .stores = IN_MEMORY, .seed = 1)
     story_end(story);
 }
 
+static bool lose_long(void *, unsigned from, unsigned, const struct gossip_datagram *datagram)
+{
+    return from == 0 && datagram->size > 400;
+}
+
+/* A full store keeps an own event that nobody else has, and prunes a later put of n2. */
+STORY(census_counts_a_put_that_is_pruned_out_of_order, .stores = ON_SQLITE, .seeds = 2)
+{
+    static const char large[60000];
+    const struct gossip_publication put = {.size = sizeof(put), .key = "a"};
+    struct world *world = story_begin_with(story, 2, &(struct world_options){.store_max = 4 << 20});
+    const struct floor_marks *marks;
+
+    story_meet(world);
+    story_part_all(world);
+    world_set_tap(world, lose_long, nullptr);
+    assert_true(world_publish(world, 0, large, sizeof(large)));
+    assert_int_equal(world_tell_with(world, 1, &put), GOSSIP_OK);
+    world_run(world, STORY_SECOND_MS);
+    world_check_census(world, 0);
+    story_link(world, 0, 1);
+    for (int i = 0; i < 40; i++) {
+        assert_true(world_publish(world, 1, large, sizeof(large)));
+        world_run(world, STORY_SECOND_MS);
+    }
+    marks = &world_gossip(world, 0)->node->floor.marks;
+    assert_true(marks->passed == 0 && marks->last_gone > 1);
+    world_check_census(world, 0);
+    story_end(story);
+}
+
 static bool is_at_seq(const struct gossip_node *, const void *context,
                       const struct keyed_event *write, uint64_t)
 {

@@ -207,7 +207,7 @@ static int read_changes(struct gossip *gossip, struct census *census)
     struct written written = {.until = census->so_far.delivery,
                               .keys = malloc(EVENTS_AT_ONCE * sizeof(*written.keys))};
     int error = written.keys == nullptr ? GOSSIP_ERR_NOMEM
-                : node->floor.marks.passed > census->count.delivery
+                : node->floor.marks.last_gone > census->count.delivery
                     ? GOSSIP_ERR_PRUNED
                     : events_follow(&node->contexts, census->followed, note_written, &written);
 
