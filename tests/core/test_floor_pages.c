@@ -719,6 +719,27 @@ GUARD(malformed_hash_of_a_list_ends_the_comparison)
     }
 }
 
+/* Its deletes could then remove values that it has dropped. */
+GUARD(node_that_thins_its_values_stops_correcting_a_peer)
+{
+    for (int thins = 0; is_case(thins, 2); thins++) {
+        struct query query;
+        struct writer page;
+
+        halt(2);
+        put(n2, "a");
+        prune_all_but(n1, 0);
+        peer_of(n1, n2)->holdings.flags |= RECEIPT_HASHES_LISTS | RECEIPT_TAKES_VALUES;
+        OK(audit_review(n1, peer_of(n1, n2)->number));
+        OK(audit_time(n1));
+        query = asked_query();
+        page = open_page(&query);
+        n1->floor.marks.is_thinned = (uint64_t)thins;
+        give(&page);
+        assert_int_equal(n1->audits.present == nullptr, thins);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -741,6 +762,7 @@ int main(void)
         GUARD_TEST(values_are_compared_again_after_an_eviction_but_not_after_a_removal),
         GUARD_TEST(list_is_read_only_if_its_hash_differs),
         GUARD_TEST(malformed_hash_of_a_list_ends_the_comparison),
+        GUARD_TEST(node_that_thins_its_values_stops_correcting_a_peer),
     };
 
     return cmocka_run_group_tests(tests, nullptr, nullptr);
