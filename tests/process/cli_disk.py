@@ -104,8 +104,9 @@ class DiskTest(RetentionFixture):
         self.write_all("a", 100, 10)
         self.do("a", "put", "--received-by", "1", "k", "v")
         stray = os.path.join(self.path("a"), "copy")
-        with open(stray, "wb") as file:
+        with open(self.path("copy"), "wb") as file:
             file.write(os.urandom(5_000_000))
+        os.rename(file.name, stray)  # The node must not measure a part of it.
         status = self.status_with("move other files out")
         self.assertEqual(("other files take 5 MB" in status, "delete values" in status), (True, False), status)
         self.assertIn("move other files out", self.call("a", "put", "k", "w").err)
