@@ -722,21 +722,41 @@ GUARD(malformed_hash_of_a_list_ends_the_comparison)
 /* Its deletes could then remove values that it has dropped. */
 GUARD(node_that_thins_its_values_stops_correcting_a_peer)
 {
-    for (int thins = 0; is_case(thins, 2); thins++) {
-        struct query query;
-        struct writer page;
+    static const enum query_kind pages[] = {QUERY_LIST_HASH, QUERY_PLACES, QUERY_VALUES};
+    constexpr int NEVER = 3;
+
+    for (int thins_at = 0; is_case(thins_at, NEVER + 1); thins_at++) {
+        struct kept_event kept = {};
+        struct floor_commit loss;
+        uint64_t written;
 
         halt(2);
         put(n2, "a");
+        carry(n2, n1, MESSAGE_PART);
         prune_all_but(n1, 0);
+        floor_commit_begin(n1, kept_of(n1), &loss);
+        assert_int_equal(kept_next(kept_of(n1), nullptr, &kept), 1);
+        assert_true(kept_remove(&loss.changes, &kept) >= 0);
+        OK(floor_commit_save(n1, &loss));
+        floor_commit_clear(&loss);
+        kept_event_clear(&kept);
+        written = author_of(n1, n1)->stored.have;
         peer_of(n1, n2)->holdings.flags |= RECEIPT_HASHES_LISTS | RECEIPT_TAKES_VALUES;
         OK(audit_review(n1, peer_of(n1, n2)->number));
-        OK(audit_time(n1));
-        query = asked_query();
-        page = open_page(&query);
-        n1->floor.marks.is_thinned = (uint64_t)thins;
-        give(&page);
-        assert_int_equal(n1->audits.present == nullptr, thins);
+        for (int i = 0; i < NEVER && i <= thins_at; i++) {
+            struct query query;
+            struct writer page;
+
+            pass(n1, STORY_SECOND_MS);
+            OK(audit_time(n1));
+            query = asked_query();
+            assert_int_equal(query.kind, pages[i]);
+            page = open_page(&query);
+            n1->floor.marks.is_thinned = i == thins_at;
+            give(&page);
+        }
+        assert_true(thins_at == NEVER || n1->audits.present == nullptr);
+        assert_int_equal(author_of(n1, n1)->stored.have - written, thins_at == NEVER);
     }
 }
 

@@ -3,6 +3,7 @@
  */
 #include "gossip/format/archive.h"
 #include "gossip/format/token.h"
+#include "gossip/library/reads/census.h"
 #include "gossip/values/siblings.h"
 #include "gossip/view.h"
 #include "tests/stories/mocked_room.h"
@@ -174,7 +175,8 @@ static bool lose_long(void *, unsigned from, unsigned, const struct gossip_datag
     return from == 0 && datagram->size > 400;
 }
 
-/* A full store keeps an own event that nobody else has, and prunes a later put of n2. */
+/* A full store keeps an own event that nobody else has, and prunes a later put of n2, which is in
+ * conflict with one of n1. */
 STORY(census_counts_a_put_that_is_pruned_out_of_order, .stores = ON_SQLITE, .seeds = 2)
 {
     static const char large[60000];
@@ -186,9 +188,11 @@ STORY(census_counts_a_put_that_is_pruned_out_of_order, .stores = ON_SQLITE, .see
     story_part_all(world);
     world_set_tap(world, lose_long, nullptr);
     assert_true(world_publish(world, 0, large, sizeof(large)));
-    assert_int_equal(world_tell_with(world, 1, &put), GOSSIP_OK);
+    for (unsigned i = 0; i < 2; i++)
+        assert_int_equal(world_tell_with(world, i, &put), GOSSIP_OK);
     world_run(world, STORY_SECOND_MS);
     world_check_census(world, 0);
+    assert_true(census_is_current(world_gossip(world, 0)));
     story_link(world, 0, 1);
     for (int i = 0; i < 40; i++) {
         assert_true(world_publish(world, 1, large, sizeof(large)));
@@ -197,6 +201,8 @@ STORY(census_counts_a_put_that_is_pruned_out_of_order, .stores = ON_SQLITE, .see
     marks = &world_gossip(world, 0)->node->floor.marks;
     assert_true(marks->passed == 0 && marks->last_gone > 1);
     world_check_census(world, 0);
+    assert_true(census_is_current(world_gossip(world, 0)));
+    assert_int_equal(census_last(world_gossip(world, 0))->conflicts, 1);
     story_end(story);
 }
 
